@@ -37,7 +37,7 @@ internal sealed class MemberProcess : IDisposable
         Metrics = new NodeMetrics(seams.Meters, seams.Stopwatch);
         Facts = new StorageLogger(Logger, Metrics);
         Log = new LogWriter(wal, seams.LogDisk, Metrics);
-        Files = new DirectoryMonitor(directory, wal, options, Logger);
+        Files = new DirectoryMonitor(directory, wal, options, Logger) { WipedNodeGuard = CreateGuard(membership) };
         Background = new BackgroundLoop(wal, Log, directory, Files, Facts, Options.ElectionTicks);
         Log.SegmentWanted = Background.Prepare;
         ClusterClock = new ClusterClock(Identity.Self, seams.Clock ?? seams.Stopwatch, Logger);
@@ -89,9 +89,6 @@ internal sealed class MemberProcess : IDisposable
 
     public DirectoryMonitor Files { get; }
 
-    private bool BootstrapsByDefault =>
-        !Options.StartsUnconfigured && (Options.InitialCluster.Count == 0 || Options.InitialClusterIsAssumed);
-
     /// <summary>Deletes the files that were set aside as damaged, if a leader's snapshot needs their space.</summary>
     public void FreeSpaceFor(long snapshotBytes)
     {
@@ -121,6 +118,19 @@ internal sealed class MemberProcess : IDisposable
         return new MemberIdentity(stored.Member, stored.Cluster, stored.Directory, stored.Name, random.Next() | 1);
     }
 
+    private WipedNodeGuard? CreateGuard(MembershipState membership)
+    {
+        var guard = new WipedNodeGuard(Options, () => membership.WasEmpty, Logger);
+        if (_directory.HasConflictMarker())
+        {
+            guard.Resume(Identity.Name);
+            return guard;
+        }
+
+        var hasMemberList = Options.InitialCluster.Count > 0 && !Options.InitialClusterIsAssumed;
+        return Options.StartsUnconfigured || hasMemberList ? null : guard;
+    }
+
     private PeerHubOptions HubOptions(MembershipState membership) => new()
     {
         Self = Identity.Self,
@@ -138,7 +148,7 @@ internal sealed class MemberProcess : IDisposable
         ],
         Stopwatch = Seams.Stopwatch,
         ClusterClock = ClusterClock,
-        WipedNodeGuard = BootstrapsByDefault ? new(Options, () => membership.WasEmpty, Logger) : null,
+        WipedNodeGuard = Files.WipedNodeGuard,
         BootstrapToken = _directory.Identity.Token,
         Members = () => membership.Roster.Members,
         KnownDirectory = membership.DirectoryOf,

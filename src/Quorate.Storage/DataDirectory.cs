@@ -14,6 +14,9 @@ namespace Quorate.Storage;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed partial class DataDirectory : IDisposable
 {
+    /// <summary>An empty file that exists while another cluster dials this new node as its member.</summary>
+    internal const string ConflictMarker = "identity-conflict";
+
     private readonly IFileSystem _files;
     private readonly IDisposable _lock;
     private readonly WalVolumes _volumes;
@@ -197,6 +200,21 @@ public sealed partial class DataDirectory : IDisposable
     /// <inheritdoc cref="SnapshotDirectory.OpenUnchanged"/>
     internal SnapshotDirectory OpenSnapshotsUnchanged() =>
         SnapshotDirectory.OpenUnchanged(_files, SnapshotPath, Identity.Log);
+
+    internal bool HasConflictMarker() => _files.FileExists(System.IO.Path.Join(SnapshotPath, ConflictMarker));
+
+    internal void SetConflictMarker(bool exists)
+    {
+        if (exists)
+        {
+            AtomicFile.Write(_files, SnapshotPath, ConflictMarker, []);
+        }
+        else if (HasConflictMarker())
+        {
+            _files.Delete(System.IO.Path.Join(SnapshotPath, ConflictMarker));
+            _files.SyncDirectory(SnapshotPath);
+        }
+    }
 
     /// <inheritdoc cref="WalPosition.Save"/>
     internal void SaveWalPosition(ulong frame) => PositionOn(_files).Save(frame);

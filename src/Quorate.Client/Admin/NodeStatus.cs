@@ -185,6 +185,9 @@ public sealed record NodeStatus
     /// <summary>Whether the node has an audit log that it cannot write.</summary>
     public bool AuditFailing { get; init; }
 
+    /// <summary>Whether the node serves no clients, because it runs on a copied or wiped data directory.</summary>
+    public bool IdentityConflict { get; init; }
+
     /// <summary>The members that respond to the leader, but do not keep up with its log.</summary>
     public IReadOnlyList<StalledMemberStatus> Stalled { get => field ?? []; init; }
 }

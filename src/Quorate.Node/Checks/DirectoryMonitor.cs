@@ -11,11 +11,15 @@ internal sealed class DirectoryMonitor(DataDirectory directory, Wal wal, MemberO
 {
     private readonly List<(Scrubber Scrubber, Inbox Inbox)> _groups = [];
     private ulong _savedFrame;
+    private bool? _hadConflict;
     private int _ticks;
     private volatile string? _missing;
 
     /// <summary>The path that was deleted or replaced, or null. It never changes back. Thread-safe.</summary>
     public string? Missing => _missing;
+
+    /// <summary>The guard whose conflict is saved, so that a restart does not end it.</summary>
+    public WipedNodeGuard? WipedNodeGuard { get; init; }
 
     /// <summary>Includes a group's checkpoints in the checks, and notifies its node loop if files are lost.</summary>
     public void Open(CheckpointStore checkpoints, Scrubber scrubber, Inbox inbox)
@@ -40,6 +44,7 @@ internal sealed class DirectoryMonitor(DataDirectory directory, Wal wal, MemberO
             }
         }
 
+        SaveConflict();
         if (_savedFrame == 0)
         {
             SaveWalPosition();
@@ -84,10 +89,30 @@ internal sealed class DirectoryMonitor(DataDirectory directory, Wal wal, MemberO
         try
         {
             SaveWalPosition();
+            SaveConflict();
         }
         catch (StorageException fault)
         {
             logger.WalPositionNotSaved(fault.Message);
+        }
+    }
+
+    private void SaveConflict()
+    {
+        var hasConflict = WipedNodeGuard?.Conflict is not null;
+        if (WipedNodeGuard is null || hasConflict == _hadConflict || _missing is not null)
+        {
+            return;
+        }
+
+        try
+        {
+            directory.SetConflictMarker(hasConflict);
+            _hadConflict = hasConflict;
+        }
+        catch (DiskFullException)
+        {
+            // The next step tries again.
         }
     }
 }

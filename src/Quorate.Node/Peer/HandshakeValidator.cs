@@ -56,9 +56,10 @@ internal static class HandshakeValidator
                 RefusedBecause.EarlierProcess, $"{own} is still connected to an earlier process of {other}"),
             Succession.Twin => Reject(
                 RefusedBecause.Twin,
-                $"two processes are running as \"{other.Name}\" on copies of the same data directory. Stop the "
-                + $"rejected one, which advertises \"{string.Join(',', other.PeerUrls)}\". To move the member, stop "
-                + "both, copy the directory again, and start only one. To clone a cluster, restore a backup"),
+                $"two processes have run as \"{other.Name}\" on copies of the same data directory. The one that "
+                + $"advertises \"{string.Join(',', other.PeerUrls)}\" stays rejected until it is restarted; stop it. "
+                + "To move the member there, stop both and copy the directory of the accepted one. To clone a "
+                + "cluster, restore a backup"),
             _ => null,
         };
 

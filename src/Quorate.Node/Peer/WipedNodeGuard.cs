@@ -25,6 +25,9 @@ internal sealed class WipedNodeGuard(MemberOptions options, Func<bool> startedEm
     /// <summary>Set while the calls continue.</summary>
     public IdentityConflict? Conflict => _conflict;
 
+    /// <summary>Continues the conflict that the previous process was in.</summary>
+    public void Resume(string name) => _conflict = Describe(name, "a peer", isEmpty: false);
+
     /// <summary>Records the Hello of another cluster's member. Returns the conflict that it shows, or null.</summary>
     public IdentityConflict? OnForeignCall(PeerHello own, PeerHello caller)
     {
@@ -44,7 +47,7 @@ internal sealed class WipedNodeGuard(MemberOptions options, Func<bool> startedEm
             }
 
             _calledAt = _ticks;
-            _conflict = new IdentityConflict("directory_lost", Describe(own, caller));
+            _conflict = Describe(own.Name, $"\"{caller.Name}\"", isEmpty: own.State == NodeState.Alone);
             return _conflict;
         }
     }
@@ -65,12 +68,14 @@ internal sealed class WipedNodeGuard(MemberOptions options, Func<bool> startedEm
         logger.ForeignCallsEnded();
     }
 
-    private static string Describe(PeerHello own, PeerHello caller)
+    private IdentityConflict Describe(string name, string caller, bool isEmpty)
     {
-        var preparation = own.State == NodeState.Alone ? "" : $"{TypedCommand.SetDataAside}; then ";
-        return $"\"{own.Name}\" has started a new cluster, but \"{caller.Name}\" still dials it as a member of another "
-            + "one, so it has probably lost its data directory and serves no clients. To rejoin, "
-            + $"{preparation}run `{TypedCommand.Replace(own.Name, own.PeerUrls)}` against \"{caller.Name}\". To "
-            + "start over with the new cluster, stop the old members";
+        var preparation = isEmpty ? "" : $"{TypedCommand.SetDataAside}; then ";
+        return new IdentityConflict(
+            "directory_lost",
+            $"\"{name}\" has started a new cluster, but {caller} still dials it as a member of another one, so it has "
+            + $"probably lost its data directory and serves no clients. To rejoin, {preparation}run "
+            + $"`{TypedCommand.Replace(name, options.AdvertisePeerUrls)}` against {caller}. To start over with the new "
+            + "cluster, stop the old members");
     }
 }

@@ -317,7 +317,8 @@ public sealed class SnapshotDirectory
         else if (SnapshotFormat.LastOf(name) is not { } last)
         {
             if (!DamagedFiles.IsOne(name) && SnapshotFormat.SegmentIdOf(name) is null
-                && name is not (ScrubProgress.FileName or ErasedPurges.FileName or WalPosition.FileName))
+                && name is not (ScrubProgress.FileName or ErasedPurges.FileName or WalPosition.FileName
+                    or DataDirectory.ConflictMarker))
             {
                 _facts.Add(new StorageFact.UnknownFile(path));
             }

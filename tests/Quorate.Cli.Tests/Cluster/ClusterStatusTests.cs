@@ -98,7 +98,8 @@ public sealed class ClusterStatusTests : IAsyncLifetime
         _fields[0] = "\"connected\":[\"n2\",\"n3\"],";
         _fields[1] = _fields[2] = "\"connected\":[\"n1\"],";
 
-        Assert.Matches("^degraded\n.* n2 and n3 cannot reach each other", (await RunAsync("--check")).Out);
+        Assert.Matches("^degraded\nn2 and n3 cannot reach each other", (await RunAsync("--check")).Out);
+        Assert.Equal(0, (await RunAsync()).ExitCode);
     }
 
     [Fact]

@@ -122,7 +122,7 @@ public sealed class WentBackTests
         // connection was lost, because that would have been logged too.
         Assert.All(_logs, log => Assert.Single(log.LinesFrom(LogLevel.Information)));
         Assert.Contains("another process, at ", _logs[original.Number - 1].LinesFrom(LogLevel.Information)[0]);
-        Assert.Contains("two processes are running as", _logs[3].LinesFrom(LogLevel.Information)[0]);
+        Assert.Contains("two processes have run as", _logs[3].LinesFrom(LogLevel.Information)[0]);
         Assert.Equal(NodeState.Member, original.Member.Status().NodeState);
 
         // The copy was started too early for a move, and can take the original's place after a restart.

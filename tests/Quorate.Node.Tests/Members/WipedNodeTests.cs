@@ -28,8 +28,18 @@ public sealed class WipedNodeTests : IDisposable
         Assert.True(_wiped.Member.HasLeft);
         Assert.Contains("member replace", _wiped.Member.Status().Conflict?.Message);
 
+        _wiped.Stop();
+        _wiped.Start();
+        Assert.True(_wiped.Member.HasLeft);
+        _cluster.Tick(2000);
+        Assert.True(_wiped.Member.HasLeft);
+
         PauseOthers(true);
         _cluster.Until(() => !_wiped.Member.HasLeft);
+        _wiped.Stop();
+        _wiped.Start();
+        _cluster.Tick(100);
+        Assert.False(_wiped.Member.HasLeft);
         Assert.Equal(hasData, _wiped.Holds("new"));
     }
 

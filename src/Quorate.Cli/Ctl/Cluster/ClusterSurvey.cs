@@ -26,9 +26,9 @@ internal sealed class ClusterSurvey(IAdminClient admin, TimeProvider time)
     /// <summary>Failures to get a member list.</summary>
     public IReadOnlyList<QuorateException> ListFaults => _listFaults;
 
-    /// <summary>What <c>--wait</c> waits for: a quorum, all links, and no starting or stalled member.</summary>
+    /// <summary>What <c>--wait</c> waits for: a quorum, and no member that is starting up or stalled.</summary>
     public bool IsAvailable => _nodes.Any(node => node.Status is not null)
-        && _quorums.All(quorum => quorum is { HasQuorum: true, Stalled: [], BrokenLinks: [] })
+        && _quorums.All(quorum => quorum is { HasQuorum: true, Stalled: [] })
         && !_nodes.Any(node => node is { Member: not null, Status.Leader.Name: null or "" }
             or { HasFailed: true, Member.ClientUrls: [] });
 

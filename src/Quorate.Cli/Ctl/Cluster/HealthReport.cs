@@ -25,6 +25,8 @@ internal sealed class HealthReport
         [
             .. outages,
             .. from quorum in survey.Quorums where quorum.HasQuorum && quorum.IsDegraded select quorum.Verdict,
+            .. from pair in survey.Quorums.SelectMany(quorum => quorum.BrokenLinks)
+               select $"{pair} cannot reach each other; check the routes and firewalls between their peer ports.",
             .. survey.ListFaults.Select(fault => fault.Message),
             .. from node in survey.Nodes
                from problem in node.HasFailed ? [DescribeFailure(node)] : FindProblems(node.Status, now)
@@ -78,8 +80,8 @@ internal sealed class HealthReport
     // Adding a voter beside a dead one raises the quorum, so one more failure would still stop the cluster.
     private static string DescribeFailure(NodeReport node) =>
         node is { Quorum.HasQuorum: true, Member.IsLearner: false, IsAliveIndirectly: false, IsUnstarted: false }
-            ? $"{node.Fault!.Message.TrimEnd('.')}. If it is gone for good, run `quorate member remove "
-                + $"{TypedCommand.Word(node.Name)}` before a replacement joins under a new name"
+            ? $"{node.Fault!.Message.TrimEnd('.')}. If its data is lost, use `quorate member replace`, or run "
+                + $"`quorate member remove {TypedCommand.Word(node.Name)}` before a replacement joins under a new name"
             : node.Fault!.Message;
 
     private static IEnumerable<string> FindProblems(NodeStatus? status, DateTimeOffset now)

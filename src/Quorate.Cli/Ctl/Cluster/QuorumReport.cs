@@ -54,8 +54,8 @@ internal sealed class QuorumReport
     /// <summary>The pairs of members that reach the leader but not each other, as in "n2 and n3".</summary>
     public IReadOnlyList<string> BrokenLinks { get; }
 
-    /// <summary>Whether any member or link is down or stalled.</summary>
-    public bool IsDegraded => Down.Count + Stalled.Count + BrokenLinks.Count > 0;
+    /// <summary>Whether any member is down or stalled.</summary>
+    public bool IsDegraded => Down.Count + Stalled.Count > 0;
 
     // If we cannot reach the leader but a follower still reports it, assume that there is a quorum. A leader without a
     // quorum would have stepped down.
@@ -77,15 +77,14 @@ internal sealed class QuorumReport
             var down = Down.Count == 0 ? ""
                 : $"; {(_isLeaderUnreachable ? "down or not reachable from here" : "down")}: {string.Join(", ", Down)}";
             var stalled = string.Concat(Stalled.Select(one => $" {one.Name} {one.Description}."));
-            var links = string.Concat(BrokenLinks.Select(pair => $" {pair} cannot reach each other."));
-            return TerminalText.Escape($"{title}: {count}{leader}{down}.{stalled}{links}");
+            return TerminalText.Escape($"{title}: {count}{leader}{down}.{stalled}");
         }
     }
 
     // If the cluster has a leader, a member that reports no leader is partitioned, so it counts as down. So does one
-    // without its files, which no longer votes.
+    // without its files, which no longer votes, and one with an identity conflict.
     private bool IsUp(NodeReport member) => member.IsAliveIndirectly
-        || (member.Status is { FilesMissing: false } status
+        || (member.Status is { FilesMissing: false, IdentityConflict: false } status
             && (Leader is null || !string.IsNullOrEmpty(status.Leader?.Name)));
 
     // Any distinct ids will do, so they are the positions in the list.

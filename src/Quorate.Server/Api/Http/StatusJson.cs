@@ -88,6 +88,7 @@ internal sealed class StatusJson
     public IEnumerable<StalledJson> Stalled => _status.Stalls.Members.Select(
         one => new StalledJson(NameOf(one.Id), $"{one.Cause}".ToLowerInvariant(), one.Description));
     public bool FilesMissing => _status.MissingPath is not null;
+    public bool IdentityConflict => _status.Conflict is not null;
     public bool Corrupt => _status.IsCorrupt;
     public bool InsecureAdmin { get; }
     public bool InMemory => _status.InMemory;

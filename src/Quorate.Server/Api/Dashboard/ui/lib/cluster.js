@@ -28,6 +28,7 @@ import { onEvent } from './stream.js';
  * @property {boolean} changing
  * @property {boolean} noSpace
  * @property {boolean} [diskStalled]
+ * @property {boolean} [identityConflict]
  * @property {boolean} [filesMissing]
  * @property {{id: string, cause: string, description: string}[]} [stalled]
  * @property {string} version

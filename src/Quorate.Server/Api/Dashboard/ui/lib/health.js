@@ -34,6 +34,7 @@ export function assess({ self, members, leader, alarms }) {
 
   if (self.nodeState === 'removed') return danger('Removed', 'this node is no longer a member of its cluster');
   if (self.nodeState === 'went_back') return danger('Outdated', 'this node runs on an old copy of its data');
+  if (self.identityConflict) return danger('Conflict', 'this node runs on a copied or wiped data directory');
   if (self.nodeState === 'unconfigured') {
     return { tone: 'warn', label: 'Unconfigured', summary: 'this node is waiting to be added to a cluster' };
   }
@@ -53,7 +54,6 @@ export function assess({ self, members, leader, alarms }) {
 
   if (tolerates < 0) return danger('No quorum', `${up} of ${voters} voters reachable, ${needed} needed`);
   if (!leader) return danger('No leader', 'writes wait until an election succeeds');
-  if (self.trouble && members.length === 1) return danger('Unavailable', 'this node does not accept writes');
   if (alarms.some(({ alarm }) => alarm === 'CORRUPT')) return danger('Alarm', 'data corruption was detected');
   if (alarms.length > 0) return danger('Alarm', 'out of space, so puts are rejected');
   if (down.length > 0) {
