@@ -73,9 +73,9 @@ internal sealed class WipedNodeGuard(MemberOptions options, Func<bool> startedEm
         var preparation = isEmpty ? "" : $"{TypedCommand.SetDataAside}; then ";
         return new IdentityConflict(
             "directory_lost",
-            $"\"{name}\" has started a new cluster, but {caller} still dials it as a member of another one, so it has "
+            $"\"{name}\" has started a new cluster, but {caller} has dialed it as a member of another one, so it has "
             + $"probably lost its data directory and serves no clients. To rejoin, {preparation}run "
             + $"`{TypedCommand.Replace(name, options.AdvertisePeerUrls)}` against {caller}. To start over with the new "
-            + "cluster, stop the old members");
+            + $"cluster, stop the old members and wait {(CallGapMax * options.ElectionTimeout).TotalSeconds:F0} s");
     }
 }

@@ -49,7 +49,7 @@ internal static class Readiness
         }
 
         bool IsPublished(MemberStatus status) =>
-            status.Leader is not null && !status.IsCorrupt && member.CatchUp != CatchUp.EnablingAuth
+            status is { Leader: not null, IsCorrupt: false, Conflict: null } && member.CatchUp != CatchUp.EnablingAuth
             && status.Published.Find(status.Raft.Self.Value) is { } own
             && own.ClientUrls.SequenceEqual(settings.AdvertiseClientUrls);
 

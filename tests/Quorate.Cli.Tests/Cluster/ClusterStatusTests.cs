@@ -93,6 +93,17 @@ public sealed class ClusterStatusTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Node_with_an_identity_conflict_is_unwritable_but_has_no_quorum_to_lose()
+    {
+        _fields[1] = "\"identityConflict\":true,";
+
+        var run = await RunAsync("--check");
+
+        Assert.Equal(6, run.ExitCode);
+        Assert.DoesNotContain("Quorum", run.Out);
+    }
+
+    [Fact]
     public async Task Check_reports_two_followers_that_do_not_reach_each_other()
     {
         _fields[0] = "\"connected\":[\"n2\",\"n3\"],";

@@ -46,6 +46,7 @@ internal sealed class ClusterSurvey(IAdminClient admin, TimeProvider time)
         _nodes.AddRange(given);
         var clusters = given.Select(node => node.Status).OfType<NodeStatus>()
             .Where(status => findsMembers && status is { IsUnconfigured: false, IsRemoved: false, ClusterId: not null })
+            .Where(static status => !status.IdentityConflict)
             .GroupBy(status => status.ClusterId);
         foreach (var cluster in clusters)
         {

@@ -52,7 +52,7 @@ internal sealed class HealthReport
         NodeStatus[] following =
         [
             .. survey.Nodes.Select(node => node.Status).OfType<NodeStatus>()
-                .Where(status => status is { IsRemoved: false, Leader.Name: [_, ..] }),
+                .Where(status => status is { IsRemoved: false, IdentityConflict: false, Leader.Name: [_, ..] }),
         ];
         foreach (var quorum in survey.Quorums.Where(quorum => !quorum.HasQuorum))
         {
