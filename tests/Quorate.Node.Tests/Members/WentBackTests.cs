@@ -193,8 +193,14 @@ public sealed class WentBackTests
         cluster.Until(() => old.Member.NodeState == NodeState.WentBack);
         real.Start();
         _logs[real.Number - 1].Clear();
+        cluster.Tick(100);
 
-        cluster.Tick(1000);
+        for (var left = 1000; left > 0; left--)
+        {
+            cluster.Tick();
+            var progress = leader.Member.Raft.Followers.Single(peer => peer.Id == real.Member.Self);
+            Assert.NotEqual(LogIndex.Zero, progress.Match);
+        }
 
         Assert.Empty(_logs[real.Number - 1].LinesFrom(LogLevel.Warning));
         cluster.Running.Except([leader, real, old]).Single().Stop();
