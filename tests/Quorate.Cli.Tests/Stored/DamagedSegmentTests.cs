@@ -3,6 +3,7 @@ using Quorate.Cli.Tests.Fakes;
 namespace Quorate.Cli.Tests.Stored;
 
 /// <summary>Commands on a directory whose segment files are damaged.</summary>
+[Collection(nameof(StoredNodes))]
 public sealed class DamagedSegmentTests
 {
     private const string Fixture = "4cf8fbe-cluster";

@@ -1,4 +1,3 @@
-using System.Net;
 using System.Net.Http.Json;
 using System.Net.Sockets;
 using System.Runtime.CompilerServices;
@@ -20,7 +19,7 @@ internal sealed class StoredNodes : IAsyncDisposable
 
     private readonly TempFolder _root = new();
     private readonly HttpClient _http = new();
-    private readonly Socket _claim = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
+    private Socket? _claim;
     private TestCluster? _cluster;
 
     public StoredNodes(string name)
@@ -100,7 +99,7 @@ internal sealed class StoredNodes : IAsyncDisposable
     {
         await StopAsync();
         _http.Dispose();
-        _claim.Dispose();
+        _claim?.Dispose();
         _root.Dispose();
         Crashes.ThrowIfFatal(Log);
     }
@@ -111,17 +110,9 @@ internal sealed class StoredNodes : IAsyncDisposable
     private async Task ClaimPortsAsync()
     {
         using var limit = new CancellationTokenSource(TimeSpan.FromMinutes(2));
-        while (!_claim.IsBound)
+        while ((_claim ??= Ports.TryListen(ClaimPort)) is null)
         {
-            try
-            {
-                _claim.Bind(new IPEndPoint(IPAddress.Loopback, ClaimPort));
-                _claim.Listen();
-            }
-            catch (SocketException) when (!_claim.IsBound)
-            {
-                await Task.Delay(100, limit.Token);
-            }
+            await Task.Delay(100, limit.Token);
         }
     }
 }

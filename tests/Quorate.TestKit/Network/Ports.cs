@@ -63,7 +63,10 @@ public static class Ports
         throw new InvalidOperationException($"all ports from {Lowest} to {Highest} are given out");
     }
 
-    private static Socket? TryListen(int port)
+    /// <summary>
+    /// Returns a listener, or null if the port is in use. Two sockets can bind a port at once, but only one can listen.
+    /// </summary>
+    public static Socket? TryListen(int port)
     {
         var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
         try
