@@ -36,14 +36,11 @@ internal static partial class DiscoveryLog
     public static partial void InvalidRegistration(this ILogger logger, string key);
 
     [LoggerMessage(413, LogLevel.Information,
-        "Avoiding the instance {Address} of '{Service}' for {Seconds} s after a failed request: {Cause}")]
+        "Skipping the instance {Address} of '{Service}' for {Seconds} s after a failure to connect: {Cause}")]
     public static partial void InstanceFailed(
         this ILogger logger, ServiceAddress address, string service, double seconds, string cause);
 
-    [LoggerMessage(414, LogLevel.Warning,
-        "No registered instance of '{Service}' is reachable. Trying {Address}, whose lease recently expired.")]
-    public static partial void UsingRemovedInstance(this ILogger logger, string service, ServiceAddress address);
-
+    // Event id 414 is retired.
     [LoggerMessage(415, LogLevel.Warning,
         "Ignoring the registration {Key}, because another application has since registered its address as {NewerKey}. "
         + "If both are running behind one gateway, set SharesAddresses in AddQuorateRegistration.")]

@@ -61,11 +61,21 @@ internal static class AdvertisedAddresses
         // endpoint. That of a single member shows nothing, because it may be the default.
         var (header, members) =
             await client.Cluster.GetMembersAsync(isStaleAllowed: true, cancellationToken).ConfigureAwait(false);
-        var isRemote = header.Endpoint == InProcessEndpoint
-            ? members.Count > 1 && members.SelectMany(static one => one.PeerUrls).Any(url => FindHost(url) is not null)
-            : FindHost(header.Endpoint) is { } host
-                && !await ResolvesToLoopbackAsync(host, cancellationToken).ConfigureAwait(false);
-        return isRemote ? external : addresses;
+        IEnumerable<string> endpoints = [header.Endpoint];
+        if (header.Endpoint == InProcessEndpoint)
+        {
+            endpoints = members.Count > 1 ? members.SelectMany(static one => one.PeerUrls) : [];
+        }
+
+        foreach (var host in endpoints.Select(FindHost).OfType<string>())
+        {
+            if (!await ResolvesToThisMachineAsync(host, cancellationToken).ConfigureAwait(false))
+            {
+                return external;
+            }
+        }
+
+        return addresses;
     }
 
     // Returns null for a Unix socket or a loopback address.
@@ -73,12 +83,12 @@ internal static class AdvertisedAddresses
         EndpointAddress.TryParse(endpoint, defaultsToTls: false, out _) is { SocketPath: null, Url: var url }
         && !IsLoopback(url) ? url.IdnHost : null;
 
-    private static async Task<bool> ResolvesToLoopbackAsync(string host, CancellationToken cancellationToken)
+    private static async Task<bool> ResolvesToThisMachineAsync(string host, CancellationToken cancellationToken)
     {
         try
         {
             var addresses = await Dns.GetHostAddressesAsync(host, cancellationToken).ConfigureAwait(false);
-            return addresses.Any(IPAddress.IsLoopback);
+            return addresses.Any(IsThisMachine);
         }
         catch (Exception error) when (error is SocketException or ArgumentException)
         {
@@ -87,9 +97,12 @@ internal static class AdvertisedAddresses
     }
 
     private static bool IsThisMachine(Uri url) => IsLoopback(url) || (IPAddress.TryParse(url.Host, out var address)
-        ? NetworkInterface.GetAllNetworkInterfaces().SelectMany(static one => one.GetIPProperties().UnicastAddresses)
-            .Any(one => one.Address.Equals(address))
+        ? IsThisMachine(address)
         : url.Host.Split('.')[0].Equals(Dns.GetHostName().Split('.')[0], StringComparison.OrdinalIgnoreCase));
+
+    private static bool IsThisMachine(IPAddress address) => IPAddress.IsLoopback(address)
+        || NetworkInterface.GetAllNetworkInterfaces().SelectMany(static one => one.GetIPProperties().UnicastAddresses)
+            .Any(one => one.Address.Equals(address));
 
     private static bool IsLoopback(Uri url) =>
         url.IsLoopback || url.Host is "0.0.0.0" or "[::]" || url.Host.EndsWith(".localhost", StringComparison.Ordinal);

@@ -7,9 +7,9 @@ using Microsoft.Extensions.ServiceDiscovery;
 namespace Quorate.ServiceDiscovery;
 
 /// <summary>
-/// Steers the requests of HTTP clients away from instances that have just failed or left. A crashed instance stays
-/// registered until its lease expires, and for as long as the cluster has no quorum. Retries alone would often choose
-/// it again, and its failures would open a circuit breaker for the whole service.
+/// Steers the requests of HTTP clients away from instances that have left or accept no connections. A crashed instance
+/// stays registered until its lease expires, and for as long as the cluster has no quorum. Retries alone would often
+/// choose it again, and its failures would open a circuit breaker for the whole service.
 /// </summary>
 /// <remarks>
 /// After an attempt on an instance, only a read without content is sent again. A connection error does not prove that a
@@ -58,8 +58,8 @@ internal sealed class FailoverFilter(IServiceProvider services) : IHttpMessageHa
         /// <summary>The scheme, host and port that service discovery chose.</summary>
         public string? Resolved { get; set; }
 
-        /// <summary>Whether an attempt of the request went to an instance from the catalog.</summary>
-        public bool UsesCatalog { get; set; }
+        /// <summary>The instance from the catalog that the request was last sent to, if any.</summary>
+        public ServiceInstance? LastInstance { get; set; }
 
         /// <summary>Whether no provider knew the service, so that its name was left to DNS.</summary>
         public bool IsLeftToDns(Uri resolved) => (resolved.Host == Name || resolved.Host == Original.Host)
@@ -109,6 +109,16 @@ internal sealed class FailoverFilter(IServiceProvider services) : IHttpMessageHa
         private static bool IsRedirected(HttpRequestMessage request, Uri url) =>
             !ReferenceEquals(request.RequestUri, url);
 
+        private static bool IsConnectFailure(Exception error, CancellationToken cancellationToken) => error switch
+        {
+            HttpRequestException failure => failure.HttpRequestError is HttpRequestError.ConnectionError
+                or HttpRequestError.NameResolutionError or HttpRequestError.SecureConnectionError,
+
+            // A cancellation that no outer handler asked for is the connect timeout.
+            OperationCanceledException => !cancellationToken.IsCancellationRequested,
+            _ => false,
+        };
+
         // Returns null to leave the URL as it is. The URL may be out of date: if the resilience handler follows service
         // discovery, its retries name the same instance, even after that has left the catalog.
         private Candidates? FindCandidates(Route route, Uri resolved)
@@ -122,7 +132,7 @@ internal sealed class FailoverFilter(IServiceProvider services) : IHttpMessageHa
             var isOffered = offered.Any(one => one.IsAt(resolved))
                 && (!route.IsLeftToDns(resolved) || Catalog.IsRegistered(resolved));
             var isLeftToDns = !isOffered && route.IsLeftToDns(resolved);
-            if (isLeftToDns ? offered.Length == 0 : !isOffered && !route.UsesCatalog)
+            if (isLeftToDns ? offered.Length == 0 : !isOffered && route.LastInstance is null)
             {
                 return null;
             }
@@ -130,7 +140,11 @@ internal sealed class FailoverFilter(IServiceProvider services) : IHttpMessageHa
             var schemes = isLeftToDns
                 ? Options.ApplyAllowedSchemes(route.Original.Scheme.Split('+'))
                 : [resolved.Scheme];
-            return new(Catalog, route.Original.Host, resolved, schemes) { IsLeftToDns = isLeftToDns };
+            return new(Catalog, route.Original.Host, resolved, schemes)
+            {
+                IsLeftToDns = isLeftToDns,
+                Previous = route.LastInstance,
+            };
         }
 
         private async Task<HttpResponseMessage> RouteAsync(
@@ -194,7 +208,6 @@ internal sealed class FailoverFilter(IServiceProvider services) : IHttpMessageHa
         {
             var resolved = request.RequestUri!;
             var mayResend = request is { Content: null, Method.Method: "GET" or "HEAD" or "OPTIONS" };
-            route.UsesCatalog = true;
             while (true)
             {
                 var (instance, address) = (choice.Instance, choice.Instance.Address with { Scheme = choice.Scheme });
@@ -205,22 +218,22 @@ internal sealed class FailoverFilter(IServiceProvider services) : IHttpMessageHa
 
                 var url = request.RequestUri =
                     new UriBuilder(resolved) { Scheme = choice.Scheme, Host = address.Host, Port = address.Port }.Uri;
-                var sentAt = instance.OnSending();
+                route.LastInstance = instance;
                 try
                 {
                     var response = await SendOnceAsync(request, cancellationToken).ConfigureAwait(false);
-                    instance.OnResponded(isServerError: (int)response.StatusCode >= 500);
+                    instance.OnResponded();
                     return response;
                 }
                 catch (Exception) when (IsRedirected(request, url))
                 {
-                    instance.OnResponded(isServerError: false);
+                    instance.OnResponded();
                     throw;
                 }
-                catch (Exception error)
+                catch (Exception error) when (IsConnectFailure(error, cancellationToken))
                 {
-                    var isUnreachable = instance.OnError(error, sentAt, cancellationToken.IsCancellationRequested);
-                    if (!mayResend || !isUnreachable || candidates.ChooseAfter(instance) is not { } next)
+                    instance.OnConnectFailed(error);
+                    if (!mayResend || candidates.ChooseAfter(instance) is not { } next)
                     {
                         throw;
                     }

@@ -12,8 +12,6 @@ namespace Quorate.ServiceDiscovery;
 /// </summary>
 internal sealed class ServiceCatalog : IHostedService, IHealthCheck, IDisposable
 {
-    private static readonly Task<bool> No = Task.FromResult(false);
-
     private readonly CancellationTokenSource _stopped = new();
     private readonly Lock _gate = new();
     private readonly IQuorateClient _client;
@@ -23,7 +21,7 @@ internal sealed class ServiceCatalog : IHostedService, IHealthCheck, IDisposable
     private readonly WatchedPrefix _services;
     private readonly WatchedPrefix[] _watches;
     private readonly Lazy<Task> _limitedFirstRead;
-    private volatile State _state = new([], []);
+    private volatile State _state = new([], [], []);
 
     public ServiceCatalog(
         IQuorateClient client, ServiceEndpointProviderOptions options, TimeProvider time, ILogger logger)
@@ -92,8 +90,8 @@ internal sealed class ServiceCatalog : IHostedService, IHealthCheck, IDisposable
             services = HealthCheckResult.Degraded(services.Description, services.Exception);
         }
 
-        return Task.FromResult(
-            _targets.Values.Select(static one => one.Health).Prepend(services).MinBy(static one => one.Status));
+        HealthCheckResult[] results = [services, .. _targets.Values.Select(static one => one.Health), CheckHidden()];
+        return Task.FromResult(results.MinBy(static one => one.Status));
     }
 
     /// <inheritdoc/>
@@ -105,10 +103,37 @@ internal sealed class ServiceCatalog : IHostedService, IHealthCheck, IDisposable
     /// <inheritdoc/>
     public void Dispose() => _stopped.Cancel();
 
-    // Two versions of one key conflict, and so do two keys unless one application is known to have written both.
-    private static bool Conflicts(ServiceInstance one, ServiceInstance other) => one.Stored.Key == other.Stored.Key
-        ? one.Service == other.Service
-        : one.Address.Owner is null || one.Address.Owner != other.Address.Owner;
+    private static IEnumerable<Hidden> FindHidden(ServiceInstance[] all)
+    {
+        var claims = all
+            .SelectMany(static one => one.Address.Claims, static (one, claim) => (Claim: claim, Instance: one))
+            .ToLookup(static one => one.Claim, static one => one.Instance, StringComparer.Ordinal);
+        foreach (var one in all)
+        {
+            var atSameAddress = one.Address.Claims.SelectMany(claim => claims[claim]);
+            if (atSameAddress.FirstOrDefault(other => other.Supersedes(one)) is { } owner)
+            {
+                yield return new Hidden(one, owner);
+            }
+        }
+    }
+
+    // A hidden instance is normal for a while after a crash, so only a service that has no other instance counts.
+    private HealthCheckResult CheckHidden()
+    {
+        var state = _state;
+        var hidden = state.Hidden.FirstOrDefault(
+            one => one.Instance.Service.Length > 0 && !state.Services.Contains(one.Instance.Service));
+        if (hidden is null)
+        {
+            return HealthCheckResult.Healthy();
+        }
+
+        return HealthCheckResult.Degraded(
+            $"The service {Interval.Show(hidden.Instance.Service)} is hidden, because another application has since "
+            + $"registered its address as {Interval.Show(hidden.Owner.Stored.Key)}. If both are running behind one "
+            + "gateway, set SharesAddresses in AddQuorateRegistration.");
+    }
 
     private bool IsRecent(Removal removal) => _time.GetElapsedTime(removal.At) < Removal.Lifetime;
 
@@ -119,65 +144,26 @@ internal sealed class ServiceCatalog : IHostedService, IHealthCheck, IDisposable
         {
             previous = _state;
             ServiceInstance[] all = [.. _watches.SelectMany(static one => one.Instances)];
-            var claims = all
-                .SelectMany(static one => one.Address.Claims, static (one, claim) => (Claim: claim, Instance: one))
-                .ToLookup(static one => one.Claim, static one => one.Instance, StringComparer.Ordinal);
-            foreach (var one in all.Where(static one => !one.IsSuperseded))
+            Hidden[] hidden = [.. FindHidden(all)];
+            foreach (var (one, owner) in hidden.Except(previous.Hidden))
             {
-                if (AtAddressOf(one).FirstOrDefault(other => other.Supersedes(one)) is { } next)
-                {
-                    one.IsSuperseded = true;
-                    _logger.RegistrationSuperseded(Interval.Show(one.Stored.Key), Interval.Show(next.Stored.Key));
-                }
+                _logger.RegistrationSuperseded(Interval.Show(one.Stored.Key), Interval.Show(owner.Stored.Key));
             }
 
-            ServiceInstance[] registered = [.. all.Where(static one => !one.IsSuperseded)];
-            var older = previous.Removed.Where(IsRecent)
-                .Select(one => IsClaimed(one.Instance) ? one with { MayBeUsed = No } : one);
-            var newer = previous.Registered.Except(registered).Select(one => new Removal(
-                one, _time.GetTimestamp(), IsClaimed(one) ? No : HasExpiredAsync(one),
-                Task.Delay(Options.ReplacementTimeout, _stopped.Token)));
-            _state = new(registered, [.. older, .. newer]);
-
-            bool IsClaimed(ServiceInstance one) => AtAddressOf(one).Any(other => Conflicts(one, other));
-
-            IEnumerable<ServiceInstance> AtAddressOf(ServiceInstance one) =>
-                one.Address.Claims.SelectMany(claim => claims[claim]);
+            ServiceInstance[] registered = [.. all.Except(hidden.Select(static one => one.Instance))];
+            var removed = previous.Registered.Except(registered).Select(
+                one => new Removal(one, _time.GetTimestamp(), Task.Delay(Options.ReplacementTimeout, _stopped.Token)));
+            _state = new(registered, hidden, [.. previous.Removed.Where(IsRecent), .. removed]);
         }
 
         _ = LeaseClient.SupervisorOf(_client.Lease)
             .ObserveAsync("service discovery callback", previous.Replaced.CancelAsync());
     }
 
-    // A watch does not show why a key was deleted, but the history does. Without that proof, as with etcd, the
-    // instance counts as removed on purpose.
-    private async Task<bool> HasExpiredAsync(ServiceInstance instance)
-    {
-        await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(_stopped.Token);
-        limit.CancelAfter(Removal.Lifetime);
-        while (true)
-        {
-            try
-            {
-                var history = await _client.History
-                    .GetChangesAsync(instance.Stored.Key, new() { KeysOnly = true }, limit.Token).ConfigureAwait(false);
-                return await history.Changes.FirstOrDefaultAsync(limit.Token).ConfigureAwait(false)
-                    is { After: null, AuthorKind: ChangeAuthorKind.Lease };
-            }
-            catch (QuorateException error) when (Outage.IsTransient(error) && !limit.IsCancellationRequested)
-            {
-                await Task.Delay(Outage.RetryDelay, limit.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            }
-            catch (Exception error) when (error is QuorateException or NotSupportedException
-                or OperationCanceledException or ObjectDisposedException)
-            {
-                return false;
-            }
-        }
-    }
+    /// <summary>A registration that callers ignore for as long as a newer one owns its address.</summary>
+    private sealed record Hidden(ServiceInstance Instance, ServiceInstance Owner);
 
-    private sealed record State(ServiceInstance[] Registered, Removal[] Removed)
+    private sealed record State(ServiceInstance[] Registered, Hidden[] Hidden, Removal[] Removed)
     {
         public CancellationTokenSource Replaced { get; } = new();
 

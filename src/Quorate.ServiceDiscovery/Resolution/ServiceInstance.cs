@@ -1,11 +1,10 @@
 using System.Text;
 using Microsoft.Extensions.Logging;
 using Quorate.Client;
-using static System.Net.Http.HttpRequestError;
 
 namespace Quorate.ServiceDiscovery;
 
-/// <summary>One version of a registration, and how it has responded to this process.</summary>
+/// <summary>One version of a registration, and whether this process can connect to it.</summary>
 /// <param name="service">The host name that callers use, in lowercase.</param>
 /// <param name="stored">The registration.</param>
 /// <param name="address">The registered address.</param>
@@ -14,27 +13,11 @@ namespace Quorate.ServiceDiscovery;
 internal sealed class ServiceInstance(
     string service, KeyValue stored, ServiceAddress address, TimeProvider time, ILogger logger)
 {
-    private static readonly TimeSpan ProbeInterval = TimeSpan.FromSeconds(5);
-    private static readonly TimeSpan SilenceMin = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan SkipTime = TimeSpan.FromSeconds(5);
 
     private readonly Lock _gate = new();
-    private Condition? _failure;
-
-    // When the first request since the last response was sent, so that an older long poll has no effect.
-    private long? _waitingSince;
-    private long _lastUsedAt;
-    private bool _isFallback;
+    private long? _skippedSince;
     private volatile bool _isOffered;
-    private volatile bool _hasServerError;
-
-    /// <summary>What has happened since the last response, from best to worst.</summary>
-    public enum Condition
-    {
-        Responsive,
-        Silent,
-        Failed,
-        Unreachable,
-    }
 
     public string Service => service;
 
@@ -44,12 +27,6 @@ internal sealed class ServiceInstance(
 
     /// <summary>Whether service discovery has asked the catalog for it, and no other provider overrode that.</summary>
     public bool IsOffered { get => _isOffered; set => _isOffered = value; }
-
-    /// <summary>Whether its last response had a 5xx status.</summary>
-    public bool HasServerError => _hasServerError;
-
-    /// <summary>Whether another application has registered the address since. This is never reset.</summary>
-    public bool IsSuperseded { get; set; }
 
     // Replicas that have one address append their owner to the same key.
     private string KeyWithoutSuffix => Encoding.UTF8.GetString(stored.Key.Span)
@@ -70,78 +47,46 @@ internal sealed class ServiceInstance(
         && !address.IsShared && !other.Address.IsShared && KeyWithoutSuffix != other.KeyWithoutSuffix;
 
     /// <summary>
-    /// Returns whether to send a request here: if the condition is no worse than <paramref name="worst"/>, or as a
-    /// probe, of which there is one per <see cref="ProbeInterval"/>.
+    /// Returns whether to send a request here. After a failure to connect, the instance gets one request per
+    /// <see cref="SkipTime"/> until it responds.
     /// </summary>
-    public bool TryUse(Condition worst, bool mayProbe)
+    public bool TryUse()
     {
         lock (_gate)
         {
-            var isSilent = _waitingSince is { } since && time.GetElapsedTime(since) >= SilenceMin;
-            var isUsed = (_failure ?? (isSilent ? Condition.Silent : Condition.Responsive)) <= worst
-                || (mayProbe && time.GetElapsedTime(_lastUsedAt) >= ProbeInterval);
-            _lastUsedAt = isUsed ? time.GetTimestamp() : _lastUsedAt;
-            return isUsed;
-        }
-    }
-
-    /// <summary>Records a request, and returns its timestamp for <see cref="OnError"/>.</summary>
-    public long OnSending()
-    {
-        lock (_gate)
-        {
-            var now = time.GetTimestamp();
-            _waitingSince ??= now;
-            return now;
-        }
-    }
-
-    public void OnResponded(bool isServerError)
-    {
-        lock (_gate)
-        {
-            (_failure, _waitingSince, _hasServerError) = (null, null, isServerError);
-        }
-    }
-
-    /// <summary>Records a request that got no response. Returns true if it failed to connect.</summary>
-    public bool OnError(Exception error, long sentAt, bool isCanceled)
-    {
-        lock (_gate)
-        {
-            var isTimeout = _waitingSince <= sentAt && time.GetElapsedTime(sentAt) >= SilenceMin;
-            Condition? failure = error switch
+            if (_skippedSince is not { } since)
             {
-                HttpRequestException { HttpRequestError: ConnectionError or NameResolutionError } =>
-                    Condition.Unreachable,
-                HttpRequestException when !isCanceled => Condition.Failed,
+                return true;
+            }
 
-                // This is the connect timeout. A timeout in an outer handler looks like any other cancellation.
-                OperationCanceledException when !isCanceled => Condition.Unreachable,
-                _ => isTimeout ? Condition.Failed : null,
-            };
-            if (failure is null)
+            if (time.GetElapsedTime(since) < SkipTime)
             {
-                _waitingSince = _waitingSince == sentAt ? null : _waitingSince;
                 return false;
             }
 
-            if (_failure is null)
-            {
-                logger.InstanceFailed(address, service, ProbeInterval.TotalSeconds, error.Message);
-            }
-
-            (_failure, _lastUsedAt) = (failure, time.GetTimestamp());
-            return failure == Condition.Unreachable;
+            _skippedSince = time.GetTimestamp();
+            return true;
         }
     }
 
-    /// <summary>Warns, only the first time, that the instance is used after its removal.</summary>
-    public void OnFallback()
+    public void OnResponded()
     {
-        if (!Interlocked.Exchange(ref _isFallback, true))
+        lock (_gate)
         {
-            logger.UsingRemovedInstance(service, address);
+            _skippedSince = null;
+        }
+    }
+
+    public void OnConnectFailed(Exception error)
+    {
+        lock (_gate)
+        {
+            if (_skippedSince is null)
+            {
+                logger.InstanceFailed(address, service, SkipTime.TotalSeconds, error.Message);
+            }
+
+            _skippedSince = time.GetTimestamp();
         }
     }
 }

@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.NetworkInformation;
 using System.Reflection;
 using System.Text.RegularExpressions;
 using Microsoft.Extensions.DependencyInjection;
@@ -212,19 +213,20 @@ public sealed class RegistrationTests(OneNode node) : IClassFixture<OneNode>
     }
 
     [Fact]
-    public async Task A_cluster_is_local_if_the_name_of_its_endpoint_resolves_to_loopback()
+    public async Task A_cluster_is_local_if_the_name_of_its_endpoint_resolves_to_this_machine()
     {
         var host = Dns.GetHostName();
         var lookup = Dns.GetHostAddressesAsync(host);
         await Task.WhenAny(lookup);
-        var isLoopback = lookup.IsCompletedSuccessfully && (await lookup).Any(IPAddress.IsLoopback);
+        var isLocal = lookup.IsCompletedSuccessfully
+            && (await lookup).Any(one => IPAddress.IsLoopback(one) || OwnAddresses().Contains(one));
         var log = new TestLog();
 
         await using var service = await WebService.StartAsync(
             WithTopology($"{host}:2379", [host]), _name, services => services.AddSingleton<ILoggerProvider>(log));
         await Wait.UntilAsync(() => log.Lines.Any(line => line.Contains($"'{_name}'")));
 
-        Assert.Equal(isLoopback ? 1 : 0, await node.CountAsync(Keys));
+        Assert.Equal(isLocal ? 1 : 0, await node.CountAsync(Keys));
     }
 
     [Fact]
@@ -255,6 +257,19 @@ public sealed class RegistrationTests(OneNode node) : IClassFixture<OneNode>
 
         await node.UntilCountAsync(Keys, 2);
     }
+
+    [Fact]
+    public async Task A_cluster_is_local_if_its_endpoint_is_an_address_of_this_machine()
+    {
+        var own = OwnAddresses().Where(static one => !one.IsIPv6LinkLocal).OrderBy(IPAddress.IsLoopback).First();
+
+        await using var service = await WebService.StartAsync(WithTopology($"{new IPEndPoint(own, 2379)}", []), _name);
+
+        Assert.Equal($"{Keys}{service.Address}", (await StoredAsync()).Key);
+    }
+
+    private static IEnumerable<IPAddress> OwnAddresses() => NetworkInterface.GetAllNetworkInterfaces()
+        .SelectMany(static one => one.GetIPProperties().UnicastAddresses).Select(static one => one.Address);
 
     // The client uses the local node, but reports this endpoint and these members.
     private IQuorateClient WithTopology(string endpoint, string[] peers)

@@ -222,41 +222,9 @@ public sealed class ResolutionTests(OneNode node) : IClassFixture<OneNode>
         Assert.Equal(_name, await caller.Get<HttpClient>().GetStringAsync($"https://{_name}"));
     }
 
-    [Fact]
-    public async Task A_request_that_may_have_been_handled_is_not_resent_but_its_instance_is_avoided()
-    {
-        var requests = 0;
-        await using var healthy = await WebService.StartAsync(node.Client, _name);
-        await using var broken = await WebService.StartAsync(node.Client, _name, services => services
-            .AddSingleton<IStartupFilter>(new Aborting(() => requests++)));
-        await node.UntilCountAsync(Keys, 2);
-        await using var caller = await Caller.StartAsync(node.Client);
-        var http = caller.Get<HttpClient>();
-
-        await Assert.ThrowsAsync<HttpRequestException>(async () =>
-        {
-            await http.PostAsync($"http://{_name}", new StringContent("x"));
-            await http.PostAsync($"http://{_name}", new StringContent("x"));
-        });
-        var responses = await Task.WhenAll(Enumerable.Range(0, 4).Select(_ => http.GetStringAsync($"http://{_name}")));
-
-        Assert.All(responses, address => Assert.Equal(healthy.Address, address));
-        Assert.Equal(1, requests);
-    }
-
     private static IEnumerable<string> WarningsOf(TestLog log) =>
         log.Records.Where(static one => one.Level == LogLevel.Warning).Select(static one => one.Message);
 
     private static Task UntilResolvedAsync(App caller, string url, string expected) =>
         Wait.UntilAsync(async () => (await caller.ResolveAsync(url)).SequenceEqual([expected]));
-
-    private sealed class Aborting(Action onRequest) : IStartupFilter
-    {
-        public Action<IApplicationBuilder> Configure(Action<IApplicationBuilder> next) => app => app.Run(context =>
-        {
-            onRequest();
-            context.Abort();
-            return Task.CompletedTask;
-        });
-    }
 }

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Logging;
 using Quorate.Client;
 using Quorate.Extensions.Tests.Integrations;
@@ -155,59 +156,57 @@ public sealed class RoutingTests(OneNode node) : IClassFixture<OneNode>, IAsyncL
         Assert.Equal(isTaken ? null : server.Address, await caller.TryGetAsync($"http://{_orders}"));
     }
 
-    [Theory]
-    [InlineData("healthy")]
-    [InlineData("expired")]
-    public async Task A_silent_instance_gives_way_only_to_a_registered_one_and_for_five_seconds(string rival)
+    [Fact]
+    public async Task A_hidden_service_shows_in_health_and_returns_when_the_other_application_leaves()
     {
-        var slow = await _fleet.StartAsync(_port, _orders);
-        await _caller.CatchUpAsync();
-        using var http = _caller.Get<IHttpClientFactory>().CreateClient();
-        http.Timeout = Timeout.InfiniteTimeSpan;
-        var polling = http.GetAsync($"http://{_orders}/poll");
-        await Wait.UntilAsync(() => !_fleet.Runs.IsEmpty);
-        var other = await _fleet.StartAsync(Ports.Take(), _orders);
-        await (rival == "expired" ? ExpireAsync($"services/{_orders}/{other.Address}") : Task.CompletedTask);
+        await using var cluster = await Quorate.Testing.TestCluster.StartAsync();
+        var client = cluster.CreateClient();
+        await using var fleet = new Fleet(client);
+        var orders = await fleet.StartAsync(_port, _orders);
+        await using var caller = await Caller.StartAsync(client, static services => services.AddHealthChecks());
+        var leased = new PutOptions { TimeToLive = TimeSpan.FromHours(1) };
+
+        await client.Kv.PutAsync("services/users/1", $$"""{"Addr":"{{orders.Address}}","Owner":"users"}""", leased);
+        await caller.CatchUpAsync();
+        var hidden = (await caller.Get<HealthCheckService>().CheckHealthAsync()).Entries["quorate_discovery"];
+        await client.Kv.DeleteAsync("services/users/1");
+        await caller.CatchUpAsync();
+
+        Assert.Equal(orders.Address, await caller.TryGetAsync($"http://{_orders}"));
+        Assert.Equal(HealthStatus.Degraded, hidden.Status);
+        Assert.Contains(_orders, hidden.Description);
+        Assert.Equal(HealthStatus.Healthy, (await caller.Get<HealthCheckService>().CheckHealthAsync()).Status);
+    }
+
+    [Theory]
+    [InlineData("poll")]
+    [InlineData("error")]
+    [InlineData("drop")]
+    public async Task An_instance_keeps_its_share_after_a_slow_or_failed_request(string path)
+    {
+        var first = await _fleet.StartAsync(_port, _orders);
+        await _fleet.StartAsync(Ports.Take(), _orders);
         await _caller.CatchUpAsync();
 
-        _clock.AdjustTime(_clock.Start.AddSeconds(1));
-        var whileSilent = await SendEightAsync(_caller);
-        _clock.AdjustTime(_clock.Start.AddSeconds(5));
-        var later = await SendEightAsync(_caller);
-        _clock.AdjustTime(_clock.Start.AddSeconds(7));
+        var sending = _caller.TrySendAsync(HttpMethod.Post, $"http://{_orders}/{path}");
+        await (path == "poll" ? Wait.UntilAsync(() => !_fleet.Runs.IsEmpty) : sending);
+        _clock.AdjustTime(_clock.Start.AddSeconds(2));
 
-        Assert.All(whileSilent, one => Assert.Equal(rival == "healthy" ? other.Address : slow.Address, one));
-        Assert.Contains(slow.Address, later);
-        Assert.Contains(slow.Address, await SendEightAsync(_caller));
-        Assert.False(polling.IsCompleted);
+        Assert.Equal(4, (await SendEightAsync(_caller)).Count(address => address == first.Address));
     }
 
     [Fact]
-    public async Task An_instance_that_returned_a_server_error_takes_over_from_a_dead_one_but_not_a_silent_one()
+    public async Task A_retry_after_service_discovery_goes_to_another_instance()
     {
-        var slow = await _fleet.StartAsync(_port, _orders);
-        await _caller.CatchUpAsync();
-        var polling = _caller.TryGetAsync($"http://{_orders}/poll");
-        await Wait.UntilAsync(() => !_fleet.Runs.IsEmpty);
-        var other = await _fleet.StartAsync(Ports.Take(), _orders);
-        await _caller.CatchUpAsync();
-        await Wait.UntilAsync(async () => (await _caller.ResolveAsync($"http://{_orders}")).Length == 2);
-        _clock.AdjustTime(_clock.Start.AddSeconds(1));
+        await _fleet.StartAsync(_port, _orders);
+        await _fleet.StartAsync(Ports.Take(), _users, _orders);
+        await using var caller = await Caller.StartAsync(node.Client, static services => services.AddHttpClient("")
+            .AddStandardResilienceHandler(static options => options.Retry.Delay = TimeSpan.Zero));
+        await caller.CatchUpAsync();
 
-        // Only the other instance gets requests, until an error makes the next one stay with the silent instance.
-        await Wait.UntilAsync(async () => await GetAfterErrorsAsync(1) == slow.Address
-            || await GetAfterErrorsAsync(2) == slow.Address);
-        await slow.CrashAsync();
-        await polling;
+        await caller.TryGetAsync($"http://{_orders}/error");
 
-        Assert.Equal(other.Address, await GetAfterErrorsAsync(1));
-        Assert.Equal(other.Address, await GetAfterErrorsAsync(2));
-
-        async Task<string?> GetAfterErrorsAsync(int count)
-        {
-            await Task.WhenAll(Enumerable.Range(0, count).Select(_ => _caller.TryGetAsync($"http://{_orders}/error")));
-            return await _caller.TryGetAsync($"http://{_orders}");
-        }
+        Assert.Equal(2, _fleet.Runs.DistinctBy(static run => run.Service).Count());
     }
 
     [Theory]
@@ -233,23 +232,6 @@ public sealed class RoutingTests(OneNode node) : IClassFixture<OneNode>, IAsyncL
             Interlocked.Increment(ref attempts);
             await Task.Delay(Timeout.Infinite, token);
             throw new UnreachableException();
-        }
-    }
-
-    [Fact]
-    public async Task A_get_goes_to_the_next_expired_instance_if_it_cannot_connect()
-    {
-        var alive = await _fleet.StartAsync(_port, _orders);
-        await node.Client.Kv.PutAsync($"services/{_orders}/dead", """{"Addr":"dead.invalid:1"}""");
-        await _caller.CatchUpAsync();
-        await Task.WhenAll(ExpireAsync($"services/{_orders}/dead"), ExpireAsync($"services/{_orders}/{alive.Address}"));
-        await _caller.CatchUpAsync();
-        await Wait.UntilAsync(async () => await _caller.TryGetAsync($"http://{_orders}") == alive.Address);
-
-        for (var seconds = 0; seconds < 60; seconds++)
-        {
-            _clock.AdjustTime(_clock.Start.AddSeconds(seconds));
-            Assert.Equal(alive.Address, await _caller.TryGetAsync($"http://{_orders}"));
         }
     }
 
@@ -341,13 +323,13 @@ public sealed class RoutingTests(OneNode node) : IClassFixture<OneNode>, IAsyncL
     }
 
     [Theory]
-    [InlineData("an avoided instance")]
+    [InlineData("a failing instance")]
     [InlineData("DNS")]
     [InlineData("configuration")]
     public async Task An_expired_address_is_not_preferred_to(string rival)
     {
         var (expired, port) = (await _fleet.StartAsync(_port, _orders), Ports.Take());
-        var other = await _fleet.StartAsync(port, rival == "an avoided instance" ? _orders : _users);
+        var other = await _fleet.StartAsync(port, rival == "a failing instance" ? _orders : _users);
         await using var caller = await StartCallerAsync(services => Caller.UseDns(services, (host, asked) =>
             host == _orders && rival == "DNS" ? port : asked == port || asked == _port ? asked : null));
         if (rival == "configuration")
@@ -419,9 +401,8 @@ public sealed class RoutingTests(OneNode node) : IClassFixture<OneNode>, IAsyncL
 
     [Theory]
     [InlineData("ConnectTimeout", 0, true)]
-    [InlineData("token", 1, true)]
-    [InlineData("token", 0, false)]
-    public async Task A_silent_machine_is_avoided_after_a_timeout_but_not_after_an_early_cancellation(
+    [InlineData("token", 10, false)]
+    public async Task A_silent_machine_is_skipped_after_a_connect_timeout_but_not_after_a_cancellation(
         string limit, int seconds, bool isAvoided)
     {
         await node.Client.Kv.PutAsync($"services/{_orders}/silent", """{"Addr":"silent.invalid:1"}""");
@@ -463,37 +444,17 @@ public sealed class RoutingTests(OneNode node) : IClassFixture<OneNode>, IAsyncL
         }
     }
 
-    [Theory]
-    [InlineData("http", "", false)]
-    [InlineData("https+http", "", false)]
-    [InlineData("http", "", true)]
-    [InlineData("http", "_grpc.", false)]
-    public async Task An_instance_whose_lease_just_expired_is_the_last_resort(
-        string scheme, string endpoint, bool hasDead)
+    [Fact]
+    public async Task No_request_goes_to_an_instance_whose_lease_has_expired()
     {
-        var name = $"{endpoint}{_orders}";
-        var orders = await _fleet.StartAsync(_port, name);
-        if (hasDead)
-        {
-            await node.Client.Kv.PutAsync($"services/{name}/dead", """{"Addr":"dead.invalid:1","Metadata":"http"}""");
-        }
-
-        await _caller.CatchUpAsync();
-        await ExpireAsync($"services/{name}/{orders.Address}");
+        var orders = await _fleet.StartAsync(_port, _orders);
         await _caller.CatchUpAsync();
 
-        await Wait.UntilAsync(async () => await _caller.TryGetAsync($"{scheme}://{name}") == orders.Address);
-        Assert.Null(await _caller.TryGetAsync($"https://{name}"));
+        await ExpireAsync($"services/{_orders}/{orders.Address}");
+        await _caller.CatchUpAsync();
 
-        // Unlike Advance, this does not fire the timer that evicts idle resolvers.
-        _clock.AdjustTime(_clock.Start.AddSeconds(59));
-        await (hasDead ? _caller.TryGetAsync($"{scheme}://{name}") : Task.CompletedTask);
-        Assert.Equal(orders.Address, await _caller.TryGetAsync($"{scheme}://{name}"));
-        Assert.Single(
-            _log.LinesFrom(LogLevel.Warning), line => line.Contains("No registered") && line.Contains(orders.Address));
-
-        _clock.AdjustTime(_clock.Start.AddSeconds(60));
-        Assert.Null(await _caller.TryGetAsync($"{scheme}://{name}"));
+        Assert.Null(await _caller.TrySendAsync(HttpMethod.Delete, $"http://{_orders}/items/7"));
+        Assert.Empty(_fleet.Runs);
     }
 
     [Theory]
