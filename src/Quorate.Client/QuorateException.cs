@@ -37,7 +37,10 @@ public sealed class QuorateException : Exception
     /// <summary>Gets the last endpoint that was tried, or <see langword="null"/> if none was.</summary>
     public string? Endpoint { get; init; }
 
-    /// <summary>Gets the oldest retained revision, if a watch failed because its history was compacted.</summary>
+    /// <summary>
+    /// Gets the oldest retained revision, if a watch failed because its history was compacted. If it failed because the
+    /// store was replaced, this is the new store's revision, or null with <see cref="WatchOptions.DetectsRollback"/>.
+    /// </summary>
     public long? CompactRevision { get; init; }
 
     /// <summary>Gets the conflict that aborted a transaction, or <see langword="null"/> for other failures.</summary>

@@ -1,4 +1,3 @@
-using Grpc.Core;
 using Grpc.Core.Interceptors;
 using Grpc.Net.Client;
 using Quorate.Client.Tests.Nodes;
@@ -110,7 +109,7 @@ public sealed class PrefixViewTests(OneNode node) : IClassFixture<OneNode>, IDis
         _proxy.Reconnect(original.Endpoint);
         using var channel = GrpcChannel.ForAddress(
             $"http://{_proxy.Endpoint}", new() { HttpHandler = new SocketsHttpHandler { UseProxy = false } });
-        await using var client = new QuorateClient(channel.Intercept(new SameClusterId()));
+        await using var client = new QuorateClient(channel.Intercept(SameClusterId()));
         await using var view = await client.OpenViewAsync("same/");
         var before = (await original.Client.Kv.PutAsync("same/key", "lost")).Header;
         await view.WaitForRevisionAsync(before.Revision, _limit.Token);
@@ -142,22 +141,5 @@ public sealed class PrefixViewTests(OneNode node) : IClassFixture<OneNode>, IDis
     // Gives all watch responses the same cluster ID, so that two single-node clusters look like one cluster before and
     // after a restore. A multi-node cluster keeps its ID, which derives from its members and token. A single-node
     // cluster gets a random ID.
-    private sealed class SameClusterId : Interceptor
-    {
-        public override AsyncDuplexStreamingCall<TRequest, TResponse> AsyncDuplexStreamingCall<TRequest, TResponse>(
-            ClientInterceptorContext<TRequest, TResponse> context,
-            AsyncDuplexStreamingCallContinuation<TRequest, TResponse> continuation)
-        {
-            var method = context.Method;
-            var responses = Marshallers.Create(method.ResponseMarshaller.ContextualSerializer, bytes =>
-            {
-                var response = method.ResponseMarshaller.ContextualDeserializer(bytes);
-                (response as Protocol.WatchResponse)?.Header.ClusterId = 1;
-                return response;
-            });
-            var changed = new Method<TRequest, TResponse>(
-                method.Type, method.ServiceName, method.Name, method.RequestMarshaller, responses);
-            return continuation(new(changed, context.Host, context.Options));
-        }
-    }
+    private static WatchRewriter SameClusterId() => new(static response => response.Header.ClusterId = 1);
 }

@@ -21,12 +21,12 @@ public sealed class WatchBufferTests(OneNode node) : IClassFixture<OneNode>
     }
 
     [Theory]
-    [InlineData(0, 5, false)]
-    [InlineData(25_000, 0, false)]
-    [InlineData(25_000, 5, true)]
-    public void Fragments_are_requested_only_for_a_backlog_under_a_limit_in_bytes(long bytes, long from, bool expected)
+    [InlineData(false, 0, true)]
+    [InlineData(true, 0, false)]
+    [InlineData(true, 5, true)]
+    public void Fragments_are_requested_unless_they_are_avoided_without_a_backlog(bool avoid, long from, bool expected)
     {
-        var watcher = new Watcher("key", new() { MaxBufferedBytes = bytes, StartRevision = from }, responsesMax: 1);
+        var watcher = new Watcher("key", new() { AvoidFragments = avoid, StartRevision = from }, responsesMax: 1);
 
         Assert.Equal(expected, watcher.ToRequest().Fragment);
     }
@@ -34,7 +34,7 @@ public sealed class WatchBufferTests(OneNode node) : IClassFixture<OneNode>
     [Fact]
     public void Watch_that_has_caught_up_continues_without_fragments_until_it_is_interrupted()
     {
-        var watcher = new Watcher("key", new() { MaxBufferedBytes = 25_000, StartRevision = 5 }, responsesMax: 1);
+        var watcher = new Watcher("key", new() { AvoidFragments = true, StartRevision = 5 }, responsesMax: 1);
         watcher.ToRequest();
         watcher.OnCreated(default(AnswerHeader) with { Revision = 100 });
         Assert.False(watcher.HasCaughtUp);
@@ -49,7 +49,7 @@ public sealed class WatchBufferTests(OneNode node) : IClassFixture<OneNode>
     [Fact]
     public void Progress_notification_ends_the_catch_up_but_does_not_move_the_start_revision()
     {
-        var watcher = new Watcher("key", new() { MaxBufferedBytes = 25_000, StartRevision = 5 }, responsesMax: 1);
+        var watcher = new Watcher("key", new() { AvoidFragments = true, StartRevision = 5 }, responsesMax: 1);
         var header = default(AnswerHeader) with { Revision = 100 };
         watcher.ToRequest();
         watcher.OnCreated(header);

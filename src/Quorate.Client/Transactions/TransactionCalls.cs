@@ -58,11 +58,47 @@ internal sealed class TransactionCalls(Caller caller)
     /// <summary>Begins a transaction by asking a member for the revision that the transaction will read at.</summary>
     public async Task<BasisAnswer> BeginAsync(TransactionOptions options, CancellationToken cancellationToken)
     {
+        var seen = options.Isolation == Isolation.Linearizable ? 0 : Volatile.Read(ref _seenRevision);
+        var begun = await BeginAfterAsync(0, options, cancellationToken).ConfigureAwait(false);
+        if (Math.Min(begun.Revision, begun.Header.Revision) >= seen)
+        {
+            return begun;
+        }
+
+        await ForgetIfLostAsync(seen, cancellationToken).ConfigureAwait(false);
+        seen = Volatile.Read(ref _seenRevision);
+        return await BeginAfterAsync(seen, options, cancellationToken).ConfigureAwait(false);
+    }
+
+    // If even a linearizable read is older than a revision that the client has seen, the store was replaced or
+    // restored, and no member will catch up with that revision.
+    private async Task ForgetIfLostAsync(long seen, CancellationToken cancellationToken)
+    {
+        try
+        {
+            var current = await BeginAfterAsync(0, new TransactionOptions(), cancellationToken).ConfigureAwait(false);
+            lock (_gate)
+            {
+                if (_seenRevision == seen)
+                {
+                    _seenRevision = Math.Min(seen, current.Revision);
+                }
+            }
+        }
+        catch (QuorateException error) when (Outage.IsTransient(error))
+        {
+            // The weaker levels need no quorum, and another member may have the revision.
+        }
+    }
+
+    private async Task<BasisAnswer> BeginAfterAsync(
+        long seen, TransactionOptions options, CancellationToken cancellationToken)
+    {
         var isWeak = options.Isolation != Isolation.Linearizable;
         var request = new BeginRequest
         {
             Isolation = (Protocol.V1.Isolation)options.Isolation,
-            MinRevision = Math.Max(options.MinRevision, isWeak ? Volatile.Read(ref _seenRevision) : 0),
+            MinRevision = Math.Max(options.MinRevision, seen),
             MaxAgeMs = Milliseconds(options.MaxAge),
         };
         var (begun, from) = await AskAsync(

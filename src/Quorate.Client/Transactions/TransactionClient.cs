@@ -41,6 +41,11 @@ internal sealed class TransactionClient(TransactionCalls calls, IWatchClient wat
                 // Retry below. The transaction is disposed before the backoff delay, so that it does not block
                 // compaction or keep keys reserved during the wait.
             }
+            catch (QuorateException fault)
+                when (tries > 1 && fault.Conflict is not null && !transaction.Options.HasPriority)
+            {
+                throw SuggestPriority(fault, tries);
+            }
             finally
             {
                 await transaction.DisposeAsync().ConfigureAwait(false);
@@ -88,6 +93,17 @@ internal sealed class TransactionClient(TransactionCalls calls, IWatchClient wat
             throw failure;
         }
     }
+
+    private static QuorateException SuggestPriority(QuorateException conflict, int attempts) => new(
+        conflict.Reason,
+        $"{conflict.Message}. The transaction failed in all {attempts} attempts; set TransactionOptions.HasPriority to "
+        + "make other writers wait for it",
+        conflict)
+    {
+        Conflict = conflict.Conflict,
+        Endpoint = conflict.Endpoint,
+        ServerMessage = conflict.ServerMessage,
+    };
 
     private static bool MayRetry(Transaction transaction, QuorateException fault) =>
         transaction.State is TransactionState.Open or TransactionState.Failed

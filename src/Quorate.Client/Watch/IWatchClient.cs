@@ -10,7 +10,8 @@ public interface IWatchClient
     /// <remarks>
     /// The watch starts when enumeration starts. To miss no changes after a read, start at the read's revision + 1. A
     /// response may contain several revisions, but a revision is never split across responses. The watch fails with
-    /// <see cref="QuorateErrorReason.Compacted"/> if undelivered changes have been compacted.
+    /// <see cref="QuorateErrorReason.Compacted"/> if undelivered changes have been compacted or the store was replaced,
+    /// and with <see cref="QuorateErrorReason.TooLarge"/> if a revision does not fit in memory.
     /// </remarks>
     /// <param name="keys">The key or range to watch.</param>
     /// <param name="options">The start revision and filters. By default, all future changes are returned.</param>

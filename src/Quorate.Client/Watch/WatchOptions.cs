@@ -45,6 +45,19 @@ public sealed record WatchOptions
     public long MaxBufferedBytes { get; init; }
 
     /// <summary>
+    /// Gets a value indicating whether the server splits large responses into fragments only while the watch catches
+    /// up. This saves etcd much CPU time under heavy load, but a large revision then needs several times its size in
+    /// the client's memory.
+    /// </summary>
+    public bool AvoidFragments { get; init; }
+
+    /// <summary>
+    /// Gets a callback that receives the error when a running watch has failed to resume at every endpoint, and null
+    /// when it has resumed. The watch keeps retrying meanwhile. Calls are made in order, on the thread pool.
+    /// </summary>
+    public Action<QuorateException?>? OnConnectionChanged { get; init; }
+
+    /// <summary>
     /// Gets a value indicating whether a lost connection ends the watch with <see cref="QuorateErrorReason.Compacted"/>
     /// instead of resuming it, so that the caller reads the keys again. A resumed watch might not notice that the
     /// cluster was restored from a backup, because the cluster ID and the revision do not always reveal a restore.

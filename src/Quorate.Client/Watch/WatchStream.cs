@@ -31,6 +31,12 @@ internal sealed class WatchStream(Caller caller, QuorateClientOptions options, M
     // How many watches are created per round trip.
     private const int CreatingMax = 128;
 
+    // A watch fails before one revision fills the heap, because any thread of the process could then run out of memory.
+    private const double RevisionHeapShareMax = 0.8;
+
+    private static readonly double RevisionBytesMax =
+        GC.GetGCMemoryInfo().TotalAvailableMemoryBytes * RevisionHeapShareMax;
+
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(200);
 
     // Shared with the additional streams that are opened for new auth tokens, because watches move between streams.
@@ -56,7 +62,13 @@ internal sealed class WatchStream(Caller caller, QuorateClientOptions options, M
     private Task _running = Task.CompletedTask;
     private bool _isRunning;
 
+    // etcd's grpc-proxy numbers watches itself, and confirms them in any order. So watches are created one at a time
+    // until the server has used an ID of ours. The proxy counts from 0, so its IDs are always lower.
+    private bool _serverKeepsIds;
+
     private event Action? ProgressRequested;
+
+    private IEnumerable<Watcher> Watchers => _active.Values.Concat(_waiting).Concat(_creating).Concat(_parked);
 
     private bool HasWatchesToKeep => _active.Count > 0 && _depth < SuccessorsMax;
 
@@ -120,7 +132,7 @@ internal sealed class WatchStream(Caller caller, QuorateClientOptions options, M
         _parent?.ProgressRequested -= AskForProgress;
         await _ends.CancelAsync().ConfigureAwait(false);
         await _running.ConfigureAwait(false);
-        FailAll(static _ => true, NewDisposed());
+        FailAll(static _ => true, WatchErrors.Disposed());
         if (_successor is not null)
         {
             await _successor.DisposeAsync().ConfigureAwait(false);
@@ -142,6 +154,10 @@ internal sealed class WatchStream(Caller caller, QuorateClientOptions options, M
                 await LogInAsync(endpoint).ConfigureAwait(false);
                 await TalkAsync(endpoint, requests).ConfigureAwait(false);
                 await Session.DelayAsync(_refreshes++, _ends.Token).ConfigureAwait(false);
+            }
+            catch (Exception error) when (CallFault.Find<OutOfMemoryException>(error) is not null)
+            {
+                OnOutOfMemory();
             }
             catch (RpcException cause) when (!_ends.IsCancellationRequested
                 && endpoint.Session?.TryRefresh(_login, CallFault.Of(cause).Reason, _refreshes) == true)
@@ -190,7 +206,14 @@ internal sealed class WatchStream(Caller caller, QuorateClientOptions options, M
         {
             while (await stream.ResponseStream.MoveNext(_ends.Token).ConfigureAwait(false))
             {
-                if (!Take(stream.ResponseStream.Current, endpoint))
+                var response = stream.ResponseStream.Current;
+                var header = caller.HeaderOf(endpoint, response.Header);
+                if (response is { Created: true, Canceled: false })
+                {
+                    header = await RuleOutLagAsync(endpoint, header).ConfigureAwait(false);
+                }
+
+                if (!Take(response, header, endpoint))
                 {
                     return;
                 }
@@ -204,6 +227,27 @@ internal sealed class WatchStream(Caller caller, QuorateClientOptions options, M
             stream.Dispose();
             await writing.ConfigureAwait(false);
         }
+    }
+
+    // A member that is behind a resumed watch either lags or was restored under the same cluster ID. In that case this
+    // returns the header of a linearizable read, which cannot lag.
+    private async ValueTask<AnswerHeader> RuleOutLagAsync(Endpoint endpoint, AnswerHeader header)
+    {
+        Watcher watcher;
+        lock (_gate)
+        {
+            watcher = _creating.Peek();
+        }
+
+        if (!watcher.IsAheadOf(header))
+        {
+            return header;
+        }
+
+        var read = new RangeRequest { Key = watcher.FirstKey.Wire, CountOnly = true };
+        var limits = new CallOptions(Caller.LeaderNeeded, DateTime.UtcNow + options.CallTimeout, _ends.Token);
+        var response = await endpoint.Kv.RangeAsync(read, limits).ResponseAsync.ConfigureAwait(false);
+        return caller.HeaderOf(endpoint, response.Header);
     }
 
     private static async Task WriteAllAsync(
@@ -245,6 +289,7 @@ internal sealed class WatchStream(Caller caller, QuorateClientOptions options, M
             _active.Clear();
             _creating.Clear();
             _isTokenRejected = false;
+            _serverKeepsIds = false;
             _requests = null;
             _isRunning = _waiting.Count > 0;
             if (!_isRunning)
@@ -268,13 +313,11 @@ internal sealed class WatchStream(Caller caller, QuorateClientOptions options, M
         }
     }
 
-    private static ObjectDisposedException NewDisposed() => new(nameof(QuorateClient));
-
     private void Enqueue(Watcher watcher)
     {
         if (_ends.IsCancellationRequested)
         {
-            watcher.Fail(NewDisposed());
+            watcher.Fail(WatchErrors.Disposed());
             return;
         }
 
@@ -298,7 +341,8 @@ internal sealed class WatchStream(Caller caller, QuorateClientOptions options, M
 
     private void CreateNext()
     {
-        while (_creating.Count < CreatingMax && _requests is not null && _waiting.TryDequeue(out var next))
+        var creatingMax = _serverKeepsIds ? CreatingMax : 1;
+        while (_creating.Count < creatingMax && _requests is not null && _waiting.TryDequeue(out var next))
         {
             if (next.State == WatcherState.Waiting)
             {
@@ -313,8 +357,9 @@ internal sealed class WatchStream(Caller caller, QuorateClientOptions options, M
     {
         watcher.State = state;
         _ = state == WatcherState.Parked && watcher.DetectsRollback ? _parked.Add(watcher) : _parked.Remove(watcher);
-        if (_active.Remove(watcher.Id))
+        if (_active.GetValueOrDefault(watcher.Id) == watcher)
         {
+            _active.Remove(watcher.Id);
             Cancel(watcher.Id);
         }
     }
@@ -323,9 +368,8 @@ internal sealed class WatchStream(Caller caller, QuorateClientOptions options, M
         new WatchRequest { CancelRequest = new WatchCancelRequest { WatchId = id } });
 
     // Handles a response. Returns false if the stream must be reopened with a new token.
-    private bool Take(WatchResponse response, Endpoint endpoint)
+    private bool Take(WatchResponse response, AnswerHeader header, Endpoint endpoint)
     {
-        var header = caller.HeaderOf(endpoint, response.Header);
         lock (_gate)
         {
             if (response.Canceled)
@@ -366,7 +410,7 @@ internal sealed class WatchStream(Caller caller, QuorateClientOptions options, M
             _active.Remove(response.WatchId, out watcher);
         }
 
-        var error = ReasonOf(response, endpoint);
+        var error = WatchErrors.Canceled(response, endpoint);
         if (watcher is { State: not WatcherState.Gone }
             && endpoint.Session?.TryRefresh(_login, error.Reason, watcher.Refreshes++) == true)
         {
@@ -393,6 +437,13 @@ internal sealed class WatchStream(Caller caller, QuorateClientOptions options, M
     {
         var watcher = _creating.Dequeue();
         _refreshes = 0;
+        _serverKeepsIds = response.WatchId == watcher.Id;
+        watcher.Id = response.WatchId;
+        if (watcher.CheckHistory(header) is { } replaced)
+        {
+            Fail(watcher, replaced);
+        }
+
         if (watcher.State == WatcherState.Gone)
         {
             Cancel(watcher.Id);
@@ -418,6 +469,10 @@ internal sealed class WatchStream(Caller caller, QuorateClientOptions options, M
         {
             Leave(watcher, WatcherState.Parked);
         }
+        else if (watcher.IncompleteBytes > RevisionBytesMax)
+        {
+            Fail(watcher, WatchErrors.TooLarge());
+        }
 
         RecreateIfCaughtUp(watcher);
     }
@@ -431,17 +486,22 @@ internal sealed class WatchStream(Caller caller, QuorateClientOptions options, M
         }
     }
 
-    private static QuorateException ReasonOf(WatchResponse response, Endpoint endpoint) =>
-        response.CompactRevision > 0
-            ? new QuorateException(
-                QuorateErrorReason.Compacted,
-                $"the watch needs revisions that have been compacted; the oldest available revision is "
-                + $"{response.CompactRevision}. Read the keys again and watch from that read's revision")
-            {
-                CompactRevision = response.CompactRevision,
-                Endpoint = endpoint.Name,
-            }
-            : CallFault.OfCancelReason(response.CancelReason, endpoint);
+    private void Fail(Watcher watcher, QuorateException error)
+    {
+        watcher.Fail(error);
+        Leave(watcher, WatcherState.Gone);
+    }
+
+    // Resuming would download the same revision again. Without fragments, it is unknown which watch it was for.
+    private void OnOutOfMemory()
+    {
+        lock (_gate)
+        {
+            var largest = _active.Values.Select(static watcher => watcher.IncompleteBytes).DefaultIfEmpty().Max();
+            FailAll(watcher => watcher.IncompleteBytes == largest, WatchErrors.TooLarge());
+            FailAll(static watcher => watcher.DetectsRollback, WatchErrors.Interrupted());
+        }
+    }
 
     // Fails the watches that should not be retried. A watch that was once created successfully is retried indefinitely.
     // A watch that was never created times out, because the configured endpoints may be wrong.
@@ -461,9 +521,15 @@ internal sealed class WatchStream(Caller caller, QuorateClientOptions options, M
             FailAll(watcher => !watcher.WasCreated && watcher.Age >= patience, fault.ToException(endpoint));
         }
 
-        FailAll(
-            static watcher => watcher.DetectsRollback,
-            new QuorateException(QuorateErrorReason.Compacted, "the watch was interrupted; read the keys again"));
+        FailAll(static watcher => watcher.DetectsRollback, WatchErrors.Interrupted());
+        lock (_gate)
+        {
+            var error = fault.ToException(endpoint);
+            foreach (var watcher in Watchers.Where(static watcher => watcher.State != WatcherState.Gone))
+            {
+                watcher.OnStreamFailed(error, caller.Endpoints.Count);
+            }
+        }
     }
 
     private Watcher? FindLargestNew()
@@ -478,7 +544,7 @@ internal sealed class WatchStream(Caller caller, QuorateClientOptions options, M
     {
         lock (_gate)
         {
-            foreach (var watcher in _active.Values.Concat(_waiting).Concat(_creating).Concat(_parked))
+            foreach (var watcher in Watchers)
             {
                 if (condition(watcher))
                 {

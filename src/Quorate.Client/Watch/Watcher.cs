@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using System.Runtime.InteropServices;
 using System.Threading.Channels;
 using Quorate.Protocol;
 
@@ -20,7 +19,6 @@ internal sealed class Watcher(KeyRange keys, WatchOptions options, int responses
     private static readonly TimeSpan CatchUpTime = TimeSpan.FromSeconds(30);
 
     private readonly long _addedAt = Stopwatch.GetTimestamp();
-    private readonly List<Event> _pieces = [];
     private readonly Channel<WatchAnswer> _responses = Channel.CreateBounded<WatchAnswer>(
         new BoundedChannelOptions(options.MaxBufferedBytes > 0 ? int.MaxValue : responsesMax)
         {
@@ -32,7 +30,16 @@ internal sealed class Watcher(KeyRange keys, WatchOptions options, int responses
     private long _bufferedBytes;
     private ulong _clusterId;
     private long _createdRevision, _requestedAt;
-    private bool _usesFragments;
+    private bool _isCatchingUp;
+    private int _failedAttempts;
+    private bool _isDisconnected;
+    private Task _notified = Task.CompletedTask;
+
+    // The highest revision that the cluster has reported to this watch.
+    private long _seenRevision;
+
+    // The events of a revision whose last fragment has not arrived.
+    private List<WatchEvent> _pieces = [];
 
     /// <summary>The buffered responses.</summary>
     public ChannelReader<WatchAnswer> Responses => _responses.Reader;
@@ -61,17 +68,23 @@ internal sealed class Watcher(KeyRange keys, WatchOptions options, int responses
     /// <summary>The size of the watched range's bounds.</summary>
     public int KeyBytes => keys.Key.Length + keys.End.Length;
 
+    /// <summary>The first key of the watched range.</summary>
+    public Bytes FirstKey => keys.Key.IsEmpty ? KeyRange.All.Key : keys.Key;
+
+    /// <summary>The approximate memory that an incomplete revision uses.</summary>
+    public long IncompleteBytes { get; private set; }
+
     /// <summary>The time since the watch was added.</summary>
     public TimeSpan Age => Stopwatch.GetElapsedTime(_addedAt);
 
     /// <summary>Builds the request that creates the watch, from the first revision that it has not received.</summary>
     public WatchCreateRequest ToRequest()
     {
-        // Fragments help only to keep a backlog within a limit in bytes. They are costly for etcd, whose time to split
-        // a response grows with the square of the number of events.
-        _usesFragments = options.MaxBufferedBytes > 0 && _next > 0 && !HasCaughtUp;
+        // etcd's time to split a response grows with the square of the number of events. A backlog needs fragments
+        // nevertheless, to stay within a limit in bytes.
+        _isCatchingUp = options.AvoidFragments && _next > 0 && !HasCaughtUp;
         (HasCaughtUp, _requestedAt) = (false, Stopwatch.GetTimestamp());
-        _pieces.Clear();
+        DropPieces();
         var request = new WatchCreateRequest
         {
             Key = keys.Key.Wire,
@@ -79,7 +92,7 @@ internal sealed class Watcher(KeyRange keys, WatchOptions options, int responses
             StartRevision = _next,
             PrevKv = options.ReturnPrevious,
             WatchId = Id,
-            Fragment = _usesFragments,
+            Fragment = !options.AvoidFragments || _isCatchingUp,
 
             // Always request progress notifications. Without them, an idle watch's revision would not advance, and
             // could be compacted by the time the watch has to resume.
@@ -98,15 +111,37 @@ internal sealed class Watcher(KeyRange keys, WatchOptions options, int responses
         return request;
     }
 
+    /// <summary>Whether a member of the watch's cluster reports an older revision than the watch has seen.</summary>
+    public bool IsAheadOf(AnswerHeader header) => header.ClusterId == _clusterId && header.Revision < _seenRevision;
+
+    /// <summary>Returns an error if the store does not have the history that the watch has followed.</summary>
+    /// <param name="header">A header that does not come from a lagging member.</param>
+    public QuorateException? CheckHistory(AnswerHeader header)
+    {
+        var isOtherCluster = _clusterId != 0 && header.ClusterId != 0 && header.ClusterId != _clusterId;
+        if (!isOtherCluster && !IsAheadOf(header))
+        {
+            return null;
+        }
+
+        var change = isOtherCluster
+            ? $"its cluster ID changed from {_clusterId:x} to {header.ClusterId:x}"
+            : $"its revision went back from {_seenRevision} to {header.Revision}";
+        return new QuorateException(
+            QuorateErrorReason.Compacted,
+            $"the store was replaced or restored: {change}. Read the keys again and watch from that read's revision")
+        {
+            // A caller that asked to detect a restore tells it from a compaction by the missing revision.
+            CompactRevision = DetectsRollback ? null : header.Revision,
+            Endpoint = header.Endpoint,
+        };
+    }
+
     /// <summary>Handles a member's confirmation that the watch is created.</summary>
     public void OnCreated(AnswerHeader header)
     {
-        if (options.DetectsRollback && WasCreated && (header.ClusterId != _clusterId || header.Revision < _next - 1))
-        {
-            Fail(new QuorateException(QuorateErrorReason.Compacted, "the member has an older or different history"));
-        }
-
-        (_clusterId, _createdRevision) = (header.ClusterId, header.Revision);
+        Remember(header);
+        _createdRevision = header.Revision;
         _next = _next == 0 ? header.Revision + 1 : _next;
         if (!WasCreated && options.TellCreated)
         {
@@ -116,14 +151,28 @@ internal sealed class Watcher(KeyRange keys, WatchOptions options, int responses
         WasCreated = true;
         CheckBacklog();
         Refreshes = 0;
+        _failedAttempts = 0;
+        ReportConnection(error: null);
+    }
+
+    /// <summary>Records that the stream has failed. The first failure is the loss of the working connection.</summary>
+    public void OnStreamFailed(QuorateException error, int endpointCount)
+    {
+        _failedAttempts++;
+        if (WasCreated && _failedAttempts > endpointCount)
+        {
+            ReportConnection(error);
+        }
     }
 
     /// <summary>Records that all events up to the header's revision have been received.</summary>
     public void Reached(AnswerHeader header)
     {
+        Remember(header);
+
         // etcd 3.4.23 may send this ahead of events, so a watch that is created again must not start after it. That is
         // harmless only soon after the creation, before the start revision is likely to be compacted.
-        HasCaughtUp = _usesFragments && _pieces.Count == 0 && Stopwatch.GetElapsedTime(_requestedAt) < CatchUpTime;
+        HasCaughtUp = _isCatchingUp && _pieces.Count == 0 && Stopwatch.GetElapsedTime(_requestedAt) < CatchUpTime;
         _next = HasCaughtUp ? _next : Math.Max(_next, header.Revision + 1);
         if (options.TellProgress)
         {
@@ -135,26 +184,27 @@ internal sealed class Watcher(KeyRange keys, WatchOptions options, int responses
     /// <summary>Buffers events. Returns false if the buffer is full; they must then be requested again.</summary>
     public bool TryTake(WatchResponse response, AnswerHeader header)
     {
-        _pieces.AddRange(response.Events);
+        Remember(header);
+        foreach (var sent in response.Events)
+        {
+            var change = new WatchEvent(
+                (WatchEventKind)sent.Type, KvResponses.Of(sent.Kv), KvResponses.OfPrevious(sent.PrevKv));
+            _pieces.Add(change);
+            IncompleteBytes += SizeOf(change);
+        }
 
-        // etcd sends up to 1,000 revisions of any size as the fragments of one response. Under a limit in bytes, only
-        // the last revision, which may be incomplete, waits for the next fragment.
-        var count = !response.Fragment ? _pieces.Count
-            : options.MaxBufferedBytes > 0 ? _pieces.FindIndex(one => one.Kv.ModRevision == _pieces[^1].Kv.ModRevision)
-            : 0;
+        // etcd sends up to 1,000 revisions of any size as the fragments of one response. Only the last revision, which
+        // may be incomplete, waits for the next fragment.
+        var count = response.Fragment ? _pieces.FindIndex(one => one.Revision == _pieces[^1].Revision) : _pieces.Count;
         if (count == 0)
         {
             return true;
         }
 
-        var events = new List<WatchEvent>(count);
-        foreach (var change in CollectionsMarshal.AsSpan(_pieces)[..count])
-        {
-            events.Add(
-                new((WatchEventKind)change.Type, KvResponses.Of(change.Kv), KvResponses.OfPrevious(change.PrevKv)));
-        }
-
-        _pieces.RemoveRange(0, count);
+        var events = _pieces;
+        _pieces = events[count..];
+        events.RemoveRange(count, _pieces.Count);
+        IncompleteBytes = _pieces.Sum(SizeOf);
         if (!TryBuffer(new WatchAnswer(header, events)))
         {
             // etcd 3.4.23 may have sent a progress notification ahead of these events.
@@ -177,16 +227,48 @@ internal sealed class Watcher(KeyRange keys, WatchOptions options, int responses
     }
 
     /// <summary>Ends the watch with an error, after the buffered responses.</summary>
-    public void Fail(Exception why) => _responses.Writer.TryComplete(
-        why is QuorateException { Reason: QuorateErrorReason.PermissionDenied } denial ? NameKeys(denial) : why);
+    public void Fail(Exception why)
+    {
+        DropPieces();
+        _responses.Writer.TryComplete(
+            why is QuorateException { Reason: QuorateErrorReason.PermissionDenied } denial ? NameKeys(denial) : why);
+    }
 
     private static long SizeOf(WatchAnswer response) =>
-        OverheadBytes + response.Events.Sum(static change => SizeOf(change.KeyValue) + SizeOf(change.Previous));
+        OverheadBytes + response.Events.Sum(SizeOf);
+
+    private static long SizeOf(WatchEvent change) => SizeOf(change.KeyValue) + SizeOf(change.Previous);
 
     private static long SizeOf(KeyValue? kv) => kv is null ? 0 : OverheadBytes + kv.Key.Length + kv.Value.Length;
 
+    // etcd's grpc-proxy makes up some headers. They have no cluster ID, and their revision may not exist yet.
+    private void Remember(AnswerHeader header)
+    {
+        if (header.ClusterId != 0)
+        {
+            _clusterId = header.ClusterId;
+            _seenRevision = Math.Max(_seenRevision, header.Revision);
+        }
+    }
+
+    private void DropPieces()
+    {
+        _pieces.Clear();
+        IncompleteBytes = 0;
+    }
+
+    private void ReportConnection(QuorateException? error)
+    {
+        var isDisconnected = error is not null;
+        if (isDisconnected != _isDisconnected && options.OnConnectionChanged is { } callback)
+        {
+            _isDisconnected = isDisconnected;
+            _notified = _notified.ContinueWith(_ => callback(error), TaskScheduler.Default);
+        }
+    }
+
     private void CheckBacklog() =>
-        HasCaughtUp = _usesFragments && _pieces.Count == 0 && _next + BacklogRevisions > _createdRevision;
+        HasCaughtUp = _isCatchingUp && _pieces.Count == 0 && _next + BacklogRevisions > _createdRevision;
 
     private bool TryBuffer(WatchAnswer response)
     {

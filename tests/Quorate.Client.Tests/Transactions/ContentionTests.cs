@@ -62,6 +62,22 @@ public sealed class ContentionTests(ContentionTests.ThreeNodes nodes) : IClassFi
     }
 
     [Fact]
+    public async Task Transaction_that_runs_out_of_attempts_suggests_priority()
+    {
+        var error = await Assert.ThrowsAsync<QuorateException>(() => nodes[0].Transactions.RunAsync(
+            async tx =>
+            {
+                await tx.GetAsync("starved");
+                await nodes[0].Kv.PutAsync("starved", "theirs");
+                tx.Put("starved", "ours");
+            },
+            Stubborn with { Retry = Stubborn.Retry with { Tries = 2 } }));
+
+        Assert.Equal((QuorateErrorReason.Conflict, "starved"), (error.Reason, $"{error.Conflict?.Key}"));
+        Assert.Contains("HasPriority", error.Message);
+    }
+
+    [Fact]
     public async Task Change_reported_by_a_key_watch_is_visible_at_every_isolation_level()
     {
         var (watch, _) = await nodes[1].Transactions.RunAsync(

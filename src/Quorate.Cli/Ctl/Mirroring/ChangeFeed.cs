@@ -41,6 +41,7 @@ internal sealed class ChangeFeed : IAsyncDisposable
             CreatedNotify = true,
             ProgressNotify = true,
             MaxBufferedBytes = BufferBytes,
+            AvoidFragments = true,
             DetectsRollback = detectsRollback,
         };
         _responses = pair.Source.Call
