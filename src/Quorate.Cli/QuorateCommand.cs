@@ -40,6 +40,21 @@ internal static class QuorateCommand
     public static int Run(string[] args, CliContext context)
     {
         context = context with { ErrorsAreJson = ClientOptions.AskForJson(args) };
+        try
+        {
+            return ParseAndInvoke(args, context);
+        }
+        catch (StandardOutputException error)
+        {
+            // The command may already have changed the store.
+            var message = $"cannot write to standard output: {error.Message}";
+            new CommandError("precondition_failed", message) { Outcome = "unknown" }.Print(context);
+            return ExitCodes.Error;
+        }
+    }
+
+    private static int ParseAndInvoke(string[] args, CliContext context)
+    {
         var root = Create(context);
         if (args is [Candidates.CommandName, var line])
         {

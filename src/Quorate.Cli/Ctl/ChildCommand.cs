@@ -1,6 +1,5 @@
 using System.ComponentModel;
 using System.Diagnostics;
-using System.Globalization;
 using Quorate.Cli.Errors;
 using Quorate.Cli.Parsing;
 using Quorate.Cli.Platform;
@@ -10,19 +9,48 @@ namespace Quorate.Cli.Ctl;
 /// <summary>Runs a user's command as a child process that shares our output.</summary>
 internal static class ChildCommand
 {
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan WarningDelay = TimeSpan.FromSeconds(5);
+
+    // A signal to the whole process group can end the child before this process has handled that signal.
+    private static readonly TimeSpan SignalDelay = TimeSpan.FromSeconds(1);
+
     /// <summary>
-    /// Runs the command and returns its exit code. On cancellation, signals it and waits for its exit.
+    /// Runs the command and returns its exit code. On cancellation, signals all its processes and waits for their exit.
     /// </summary>
+    /// <param name="context">Receives a warning if that takes long.</param>
     /// <param name="words">The program and its arguments.</param>
     /// <param name="variables">Added to its environment, which is ours without secrets.</param>
-    /// <param name="hasInput">Whether it inherits our standard input. Otherwise its input is empty.</param>
+    /// <param name="isUnderLock">Whether it is the job of a lock. Only that inherits our standard input.</param>
     /// <param name="stop">Asks the command to stop.</param>
     /// <exception cref="CommandException">It cannot be started.</exception>
     public static async Task<int> RunAsync(
+        CliContext context,
         IReadOnlyList<string> words,
         IEnumerable<(string Name, string Value)> variables,
-        bool hasInput,
+        bool isUnderLock,
         CancellationToken stop)
+    {
+        var id = $"{Guid.NewGuid():N}";
+        using var process = Start(words, variables.Append((JobProcesses.IdVariable, id)), hasInput: isUnderLock);
+        var job = new JobProcesses(process, id);
+        await process.WaitForExitAsync(stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (isUnderLock && job.Find().Count > 0)
+        {
+            await Task.Delay(SignalDelay, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+
+        if (stop.IsCancellationRequested)
+        {
+            job.RequestStop();
+            await WaitForExitAsync(job, context);
+        }
+
+        return process.ExitCode;
+    }
+
+    private static Process Start(
+        IReadOnlyList<string> words, IEnumerable<(string Name, string Value)> variables, bool hasInput)
     {
         var start = new ProcessStartInfo(words[0], words.Skip(1)) { RedirectStandardInput = !hasInput };
         ClientVariables.RemoveSecrets(start.Environment);
@@ -31,80 +59,35 @@ internal static class ChildCommand
             start.Environment[name] = value;
         }
 
-        using var process = Start(start);
-        if (!hasInput)
-        {
-            process.StandardInput.Close();
-        }
-
-        await using var stopping = stop.Register(() => RequestStop(process));
-        await process.WaitForExitAsync(CancellationToken.None);
-        return process.ExitCode;
-    }
-
-    private static Process Start(ProcessStartInfo start)
-    {
         try
         {
-            return Process.Start(start)!;
-        }
-        catch (Exception e) when (e is Win32Exception or InvalidOperationException)
-        {
-            throw new CommandException($"cannot run '{start.FileName}': {e.Message}");
-        }
-    }
-
-    // The child may have exited already, for example because Ctrl-C reached it too.
-    private static void RequestStop(Process process)
-    {
-        if (process.HasExited)
-        {
-            return;
-        }
-
-        if (OperatingSystem.IsWindows())
-        {
-            process.Kill(entireProcessTree: true);
-        }
-        else
-        {
-            // Signal the descendants too. If the child is a shell, it does not forward the signal to them.
-            foreach (var pid in FindFamily(process.Id))
+            var process = ProgramLauncher.Start(start);
+            if (!hasInput)
             {
-                Posix.Signal(pid, Posix.Sigterm);
+                process.StandardInput.Close();
             }
+
+            return process;
+        }
+        catch (Exception e) when (e is Win32Exception or InvalidOperationException or IOException)
+        {
+            throw new CommandException($"cannot run '{words[0]}': {e.Message}");
         }
     }
 
-    // Returns the process and its descendants, parents first. Descendants are found only on Linux.
-    private static List<int> FindFamily(int pid)
+    private static async Task WaitForExitAsync(JobProcesses job, CliContext context)
     {
-        var children = (OperatingSystem.IsLinux() ? Directory.GetDirectories("/proc") : [])
-            .Select(static folder => int.TryParse(Path.GetFileName(folder), out var other) ? other : 0)
-            .Where(static other => other > 0)
-            .ToLookup(FindParent);
-        List<int> family = [pid];
-        for (var i = 0; i < family.Count; i++)
+        var startedAt = Stopwatch.GetTimestamp();
+        var hasWarned = false;
+        while (job.Find() is { Count: > 0 } running)
         {
-            family.AddRange(children[family[i]]);
-        }
+            if (!hasWarned && Stopwatch.GetElapsedTime(startedAt) >= WarningDelay)
+            {
+                hasWarned = true;
+                context.Warn($"waiting for these processes of the command to exit: {string.Join(", ", running)}");
+            }
 
-        return family;
-    }
-
-    private static int? FindParent(int pid)
-    {
-        try
-        {
-            // The format is "pid (name) state ppid", and the name may contain any character.
-            var stat = File.ReadAllText($"/proc/{pid}/stat");
-            return stat[(stat.LastIndexOf(')') + 1)..].Split(' ') is [_, _, var parent, ..]
-                ? int.Parse(parent, CultureInfo.InvariantCulture)
-                : null;
-        }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
-        {
-            return null;
+            await Task.Delay(PollInterval);
         }
     }
 }

@@ -25,4 +25,9 @@ internal static class ExitCodes
 
     /// <summary>The cluster has no leader, so nothing was done.</summary>
     public const int NoQuorum = 6;
+
+    /// <summary>
+    /// <c>lock</c> gave up because the lock is held. This is EX_TEMPFAIL, which few commands return themselves.
+    /// </summary>
+    public const int LockHeld = 75;
 }

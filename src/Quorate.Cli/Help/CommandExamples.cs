@@ -59,6 +59,7 @@ internal static class CommandExamples
         new("lease list", "List the IDs of all leases"),
         new($"lease keep-alive {Lease} --once", "Renew a lease once"),
         new("lock example/job -- sleep 5", "Hold a lock while a command runs"),
+        new("lock example/job --try -- date", "Skip the command if the lock is held"),
         new("elect example/primary host-a", "Campaign with the value host-a"),
         new("elect example/primary --listen", "Print each new leader"),
 

@@ -72,9 +72,9 @@ internal sealed record CliContext
 
     public static CliContext OfThisProcess() => new()
     {
-        Out = Console.Out,
+        Out = StandardOutput.OpenText(),
         Error = Console.Error,
-        RawOut = Console.OpenStandardOutput(),
+        RawOut = new StandardOutput(),
         RawIn = Console.OpenStandardInput(),
         OutputIsTerminal = !Console.IsOutputRedirected,
         IsOutputClosed = static () => !OperatingSystem.IsWindows() && Posix.IsOutputClosed(),

@@ -3,12 +3,14 @@ using System.Runtime.Versioning;
 
 namespace Quorate.Cli.Platform;
 
-/// <summary>System calls that .NET does not expose. All signatures are blittable.</summary>
+/// <summary>System calls that .NET does not expose.</summary>
 internal static partial class Posix
 {
     public const int Sigint = 2;
     public const int Sigkill = 9;
     public const int Sigterm = 15;
+    private const int Sigpipe = 13;
+    private const int ExecuteAccess = 1;
     private const int PrSetPdeathsig = 1;
     private const short PollWritable = 0x4;
     private const short PollErrorOrHangUp = 0x8 | 0x10;
@@ -53,6 +55,28 @@ internal static partial class Posix
             _ = Sigaction(signal, defaults, null);
         }
     }
+
+    /// <summary>
+    /// Gives child processes the default action for SIGPIPE. They inherit an ignored signal but not a handler, so this
+    /// process handles it with a function that does nothing and is safe in a signal handler.
+    /// </summary>
+    [UnsupportedOSPlatform("windows")]
+    public static void ResetSigpipeInChildren()
+    {
+        if (NativeLibrary.TryGetExport(NativeLibrary.GetMainProgramHandle(), "getpid", out var doNothing))
+        {
+            _ = SetHandler(Sigpipe, doNothing);
+        }
+    }
+
+    [UnsupportedOSPlatform("windows")]
+    public static bool IsExecutable(string path) => Access(path, ExecuteAccess) == 0;
+
+    [LibraryImport("libc", EntryPoint = "access", StringMarshalling = StringMarshalling.Utf8)]
+    private static partial int Access(string path, int mode);
+
+    [LibraryImport("libc", EntryPoint = "signal")]
+    private static partial nint SetHandler(int signal, nint handler);
 
     [LibraryImport("libc", EntryPoint = "sigaction")]
     private static unsafe partial int Sigaction(int signal, nint* action, nint* previous);

@@ -131,6 +131,44 @@ public sealed class LockCommandTests(RealNode node) : IClassFixture<RealNode>
         Assert.Equal(9, (await held.StopAsync()).ExitCode);
     }
 
+    [TheoryNeeding(Needs.Unix, "sh")]
+    [InlineData("--try")]
+    [InlineData("--acquire-timeout=1s")]
+    public async Task Command_is_skipped_while_the_lock_is_held_and_runs_when_it_is_free(string flag)
+    {
+        string[] job = ["lock", "cron", flag, "--", "sh", "-c", "exit 7"];
+        using var first = LongRun.Start(node, "lock", "cron", "--ttl", "2m");
+        await first.AwaitAsync("cron/");
+
+        var skipped = await node.RunAsync(job);
+        await first.StopAsync();
+        await AwaitKeysAsync("cron/", 0);
+
+        Assert.Equal(75, skipped.ExitCode);
+        Assert.Contains("the lock \"cron\" is held", skipped.Error);
+        Assert.Equal(7, (await node.RunAsync(job)).ExitCode);
+    }
+
+    [TheoryNeeding(Needs.Linux, "sh", "sleep")]
+    [InlineData("sh -c \"$1\" \"$0\"; true")]
+    [InlineData("(sh -c \"$1\" \"$0\" &); exec sleep 120")]
+    public async Task Lock_is_held_until_the_workers_of_a_stopped_script_have_exited(string script)
+    {
+        const string worker = "trap '' TERM; : >\"$0\"; while [ -e \"$0\" ]; do sleep 0.1; done";
+        using var folder = new TempFolder();
+        var running = Path.Combine(folder, "running");
+        using var held = LongRun.Start(node, "lock", "slow", "--ttl", "2m", "--", "sh", "-c", script, running, worker);
+        await Wait.UntilAsync(() => File.Exists(running));
+
+        var stopping = held.StopAsync();
+        await held.AwaitErrorAsync("waiting for these processes");
+        await AwaitKeysAsync("slow/", 1);
+        File.Delete(running);
+
+        Assert.Equal(143, (await stopping).ExitCode);
+        await AwaitKeysAsync("slow/", 0);
+    }
+
     private Task AwaitKeysAsync(string prefix, int count) => Wait.UntilAsync(
         async () => (await node.RunAsync("get", prefix, "--prefix", "--count-only")).Out == $"{count}\n");
 }

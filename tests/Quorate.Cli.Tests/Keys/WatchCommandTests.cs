@@ -12,6 +12,23 @@ public sealed class WatchCommandTests : IAsyncLifetime
     public Task DisposeAsync() => _node.DisposeAsync();
 
     [Fact]
+    public async Task Watch_warns_while_it_has_no_connection()
+    {
+        await using var cluster = await Testing.TestCluster.StartAsync();
+        await cluster.Client.Kv.PutAsync("key", "before");
+        using var watch = LongRun.StartAt(
+            cluster.ConnectionString, ["watch", "key", "--rev", "1", "--dial-timeout", "1m", "--wait", "1m"]);
+        await watch.AwaitAsync("before");
+
+        await cluster.Nodes[0].StopAsync();
+        await watch.AwaitErrorAsync("warning: the watch has no connection");
+        await cluster.Nodes[0].StartAsync();
+        await watch.AwaitErrorAsync("the watch has resumed");
+
+        Assert.Equal(0, (await watch.StopAsync()).ExitCode);
+    }
+
+    [Fact]
     public async Task Changes_are_printed_as_they_come_until_control_c()
     {
         await _node.RunAsync("put", "a/1", "one");

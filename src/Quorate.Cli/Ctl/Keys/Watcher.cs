@@ -21,8 +21,9 @@ internal sealed class Watcher(ClientCall call)
     /// <exception cref="QuorateException">The watch has failed.</exception>
     public async Task RunAsync(WatchOrder order, CancellationToken cancellationToken)
     {
+        var options = order.Options with { OnConnectionChanged = ReportConnection };
         var responses = call.StreamAsync(
-            client => client.Watch.WatchAsync(order.Keys, order.Options, cancellationToken), cancellationToken);
+            client => client.Watch.WatchAsync(order.Keys, options, cancellationToken), cancellationToken);
         await foreach (var response in responses)
         {
             if (call.Context.IsOutputClosed())
@@ -42,13 +43,16 @@ internal sealed class Watcher(ClientCall call)
         }
     }
 
-    private static async Task RunForAsync(
+    private void ReportConnection(QuorateException? error) => call.Context.WarnNow(
+        error is null ? "the watch has resumed" : $"the watch has no connection and keeps retrying: {error.Message}");
+
+    private async Task RunForAsync(
         WatchAnswer response, IReadOnlyList<string> command, CancellationToken cancellationToken)
     {
         foreach (var change in response.Events)
         {
             var code = await ChildCommand.RunAsync(
-                command, Variables(response, change), hasInput: false, cancellationToken);
+                call.Context, command, Variables(response, change), isUnderLock: false, cancellationToken);
             cancellationToken.ThrowIfCancellationRequested();
             if (code != 0)
             {
