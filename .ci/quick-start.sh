@@ -65,7 +65,7 @@ run_readme() {
     case $line in
       './quorate dev' | 'quorate dev' | 'dotnet test' | 'dotnet pack '* | 'dotnet tool install '*) continue ;;
     esac
-    run_readme_line "$line"
+    run_readme_line "${line#./}"
     lines=$((lines + 1))
   done < <(code_blocks "$1" sh | with_dev_ports)
   [ "$lines" -ge 3 ] || fail "$1 has fewer than three commands to try"

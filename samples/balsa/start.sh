@@ -1,5 +1,5 @@
 #!/bin/sh
-# Starts node N of three in balsa's way: four variables, no flags, a fresh directory. It ends with Ctrl-C.
+# Starts node N of three in balsa's way: four variables, no flags. Ctrl-C stops it, and it keeps its data.
 #   start.sh N            N is 1, 2 or 3: clients at 7999 + N, members at 8999 + N
 # Nodes join by hand: curl "http://localhost:8000/join?nodeId=n2&raftPort=9001"
 set -eu
@@ -17,13 +17,12 @@ here=$(CDPATH='' cd -- "$(dirname -- "$0")" && pwd -P)
 room=${BALSA_ROOM:-${TMPDIR:-/tmp}/quorate-balsa}/node$number
 mark=$room/made-by-start.sh
 
-# As in balsa each start begins with nothing. Only what an earlier start has made is removed.
+# The marker lets clean.sh delete the directory, once the process that it names has exited.
 if [ -e "$room" ] && [ ! -f "$mark" ]; then
   fail "$room is there and was not made by this script: remove it, or set BALSA_ROOM to another place"
 fi
-rm -rf -- "$room/data"
 mkdir -p -- "$room"
-: >"$mark"
+kill -0 "$(cat -- "$mark" 2>/dev/null)" 2>/dev/null || echo $$ >"$mark"
 
 HTTP_SERVER_PORT=${HTTP_SERVER_PORT:-$((7999 + number))}
 RAFT_SERVER_PORT=${RAFT_SERVER_PORT:-$((8999 + number))}

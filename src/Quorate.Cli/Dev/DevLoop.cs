@@ -102,6 +102,9 @@ internal sealed class DevLoop(
             case ["status"]:
                 PrintStatus();
                 break;
+            case [var verb, "leader"] when DevControls.Verbs.Contains(verb):
+                ApplyToLeader(verb);
+                break;
             case [var verb, var name] when DevControls.Verbs.Contains(verb) && Find(name) is { } node:
                 Apply(verb, node);
                 break;
@@ -113,6 +116,18 @@ internal sealed class DevLoop(
     }
 
     private DevNode? Find(string name) => nodes.FirstOrDefault(node => node.Plan.Name == name);
+
+    private void ApplyToLeader(string verb)
+    {
+        if (Find(FindLeader().Name) is { } leader)
+        {
+            Apply(verb, leader);
+        }
+        else
+        {
+            front.PrintLine(new ScreenLine("there is no leader now; name a node instead", LineStyle.Bad));
+        }
+    }
 
     private ControlResult Apply(string verb, DevNode node)
     {

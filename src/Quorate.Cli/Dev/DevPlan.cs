@@ -95,12 +95,14 @@ internal sealed class DevPlan
             $"curl -s {Nodes[0].ClientAddress}/key -d '{{\"color\":\"green\"}}'",
             $"curl -s {Nodes[1 % Nodes.Count].ClientAddress}/key/color",
             $"curl -s {Nodes[2 % Nodes.Count].ClientAddress}/status",
+            Export("QUORATE_ENDPOINTS", Endpoints),
         ]
         :
         [
             ShellLine.Of(called, ["put", "color", "green", "--wait", "30s", .. Connection(Nodes[0])]),
             ShellLine.Of("curl", ["-s", $"{Url(Nodes[1 % Nodes.Count].ClientAddress)}/key/color", .. RootFlags]),
             ShellLine.Of(called, ["status", .. Connection(Nodes[2 % Nodes.Count])]),
+            Export("QUORATE_ENDPOINTS", Endpoints),
         ];
 
     /// <summary>
@@ -108,13 +110,19 @@ internal sealed class DevPlan
     /// options in <c>ETCDCTL_</c> environment variables instead of flags.
     /// </summary>
     public IReadOnlyList<string> ShortLinesToTry(string called) => Certificates is null
-        ? LinesToTry(called)
+        ? [.. LinesToTry(called).SkipLast(1), Export("QUORATE_ENDPOINTS", FirstEndpoints)]
         :
         [
-            .. Connection(Nodes[0]).Chunk(2)
-                .Select(pair => Export($"ETCDCTL_{pair[0][2..].ToUpperInvariant()}", pair[1])),
+            Export("ETCDCTL_ENDPOINTS", FirstEndpoints),
+            .. RootFlags.Chunk(2).Select(pair => Export($"ETCDCTL_{pair[0][2..].ToUpperInvariant()}", pair[1])),
             $"{called} put color green",
         ];
+
+    /// <summary>The client addresses of all nodes, with which a client survives the loss of one.</summary>
+    public string Endpoints => string.Join(',', Nodes.Select(node => node.ClientAddress));
+
+    // More would not fit in 80 columns, and a truncated line cannot be pasted.
+    private string FirstEndpoints => string.Join(',', Nodes.Take(NodeCount.Default).Select(node => node.ClientAddress));
 
     /// <summary>The URL of a node's client or peer address.</summary>
     public string Url(string address) => $"{(Certificates is null ? "http" : "https")}://{address}";

@@ -32,7 +32,7 @@ internal static class DevText
     public static IEnumerable<string> Summary(DevPlan plan, string dashboardUrl, string called) =>
     [
         "",
-        $"endpoints: {string.Join(',', plan.Nodes.Select(node => node.ClientAddress))}",
+        $"endpoints: {plan.Endpoints}",
         Dashboard(dashboardUrl),
         TryElsewhere,
         .. plan.ShortLinesToTry(called).Select(line => $"  {line}"),

@@ -5,11 +5,13 @@ namespace Quorate.Cli.Errors;
 /// <summary>Advice on what to do next, which is appended to error messages that give none themselves.</summary>
 internal static class RejectionAdvice
 {
-    /// <summary>Appended when none of the endpoints that the user gave can be reached.</summary>
+    /// <summary>
+    /// Appended when none of the endpoints that the user gave can be reached. It names no command that starts a node,
+    /// which would make a second store if the other members are running.
+    /// </summary>
     public const string NoNode =
-        "; start a node with `quorate serve` (an existing member needs its usual flags), or set --endpoints "
-        + "(`quorate serve ./data` listens on port 11000, but client commands default to 2379: use --endpoints "
-        + "127.0.0.1:11000)";
+        "; use --endpoints to reach another member (the default port is 2379, or 11000 in raftdb's flag style), or "
+        + "restart this one. If you have no cluster yet, see `quorate dev --help`";
 
     private const string LogIn = "log in with --user NAME, or present a client certificate with --cert and --key";
     private const string CheckPassword = "check --user and the password";
@@ -36,6 +38,8 @@ internal static class RejectionAdvice
     /// <summary>A suffix such as <c>; do this</c>, or an empty string.</summary>
     public static string For(QuorateException fault) => (fault.Details?.Refusal ?? fault.Code) switch
     {
+        // The node has already named the members to restart.
+        _ when fault.ServerError?.Refusal == "quorum_lost" => "",
         "no_leader" or "not_leader" or "not_ready" =>
             "; run `quorate status` to see which members are up, or add --wait 10s to wait for a leader",
         "removed" => "; use --endpoints to connect to another member",

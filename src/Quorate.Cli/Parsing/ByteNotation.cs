@@ -41,9 +41,14 @@ internal sealed class ByteNotation
             return null;
         }
 
-        if (word.Length % 2 != 0 || !word.All(char.IsAsciiHexDigit))
+        if (!word.All(char.IsAsciiHexDigit))
         {
             return $"'{word}' is not hexadecimal (such as 01af); to use it as text, quote it: \"{word}\"";
+        }
+
+        if (word.Length % 2 != 0)
+        {
+            return $"'{word}' has an odd number of hexadecimal digits; write 0{word}, or \"{word}\" for text";
         }
 
         bytes = Convert.FromHexString(word);

@@ -196,18 +196,11 @@ internal sealed class Outages(IHostedMember member, MemberOptions settings, Func
             + $"{string.Join(", ", faults)}; {TlsErrors(status, away) ?? HowToRegainQuorum(away)}");
     }
 
-    // Suggests a recovery only as a last resort. This node cannot tell whether the other members are down or have a
+    // This does not suggest a recovery, because this node cannot tell whether the other members are down or have a
     // quorum without it. If they have one, a recovery would create a second cluster from outdated data.
-    private string HowToRegainQuorum(PeerAway[] away)
-    {
-        var (them, disks) = away.Length == 1 ? ("it", "its data is") : ("them", "their data is");
-        var first = away.Select(static peer => peer.Message).OfType<string>().FirstOrDefault()
-            ?? $"restart {them}";
-        return settings.InMemory
-            ? first
-            : $"{first}. Only if no member has a leader and {disks} permanently lost, stop all members and run "
-                + $"`{TypedCommand.Recover(settings.DataDirectory)}`, which may lose writes";
-    }
+    private static string HowToRegainQuorum(PeerAway[] away) =>
+        away.Select(static peer => peer.Message).OfType<string>().FirstOrDefault()
+        ?? (away.Length == 1 ? "restart it" : "restart them");
 
     // Describes the TLS errors on connections to other members. A TLS error shows that the other member is running, so
     // the usual advice to start it or to continue without it would mislead.

@@ -311,7 +311,7 @@ public sealed class ClusterStatusTests : IAsyncLifetime
         var run = await TestRun.OfAsync([.. words, "--endpoints", Ports.TakeAddress()]);
 
         Assert.Equal(1, run.ExitCode);
-        Assert.Matches("`quorate serve ./data` listens on port 11000.*2379", run.Out + run.Error);
+        Assert.Matches("default port is 2379, or 11000", run.Out + run.Error);
     }
 
     [Fact]

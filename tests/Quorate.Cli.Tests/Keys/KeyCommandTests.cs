@@ -262,7 +262,8 @@ public sealed class KeyCommandTests(RealNode node) : IClassFixture<RealNode>
         var run = await TestRun.OfAsync([.. words, "--endpoints", Ports.TakeAddress()]);
 
         Assert.Equal((1, ""), (run.ExitCode, run.Out));
-        Assert.Contains("connection refused; start a node with `quorate serve`", run.Error);
+        Assert.Contains("connection refused; use --endpoints to reach another member", run.Error);
+        Assert.DoesNotContain("quorate serve", run.Error);
     }
 
     [Fact]

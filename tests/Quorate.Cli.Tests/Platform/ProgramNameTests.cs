@@ -60,7 +60,7 @@ public sealed class ProgramNameTests : IDisposable
         var run = await TestRun.OfAsync(["get", "a", "--endpoints", nobody], called: "./quorate");
         var wrong = await TestRun.OfAsync(["get"], called: "./quorate");
 
-        Assert.Contains("start a node with `./quorate serve`", run.Error);
+        Assert.Contains("see `./quorate dev --help`", run.Error);
         Assert.Contains("(see ./quorate get --help)", wrong.Error);
     }
 

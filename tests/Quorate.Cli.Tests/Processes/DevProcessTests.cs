@@ -168,6 +168,19 @@ public sealed partial class DevProcessTests : IDisposable
     }
 
     [FactNeeding(Needs.Linux, "script")]
+    public async Task Leader_can_be_killed_by_its_role()
+    {
+        using var dev = StartOnTerminal("xterm", "info", "--nodes", "1");
+        dev.AwaitLine("ready: n1");
+
+        dev.Type("kill leader");
+        dev.AwaitLine("killed; `start n1`");
+        dev.Type("quit");
+
+        Assert.Equal(0, await dev.AwaitExitAsync());
+    }
+
+    [FactNeeding(Needs.Linux, "script")]
     public async Task With_verbose_a_terminal_shows_command_lines_and_routine_log_lines()
     {
         using var dev = StartOnTerminal("dumb", "info", "--nodes", "1", "--verbose");

@@ -18,8 +18,11 @@ public sealed class ByteNotationTests
         Assert.Equal(hexadecimal, ByteNotation.Hexadecimal.Write(bytes, asText: false));
     }
 
+    [Fact]
+    public void Error_for_an_odd_number_of_digits_suggests_a_leading_zero() => Assert.Contains(
+        "odd number of hexadecimal digits; write 0123", ByteNotation.Hexadecimal.Read("123", out _));
+
     [Theory]
-    [InlineData("1")]
     [InlineData("xy")]
     [InlineData("0102x")]
     public void Error_for_invalid_hexadecimal_suggests_quoting_the_word_as_text(string word) => Assert.Equal(

@@ -68,6 +68,7 @@ internal static class TourWindows
 
         open_window() {
           local file=$TOUR_WINDOWS/$1 begin="echo \$\$ >'$TOUR_WINDOWS/$1.pid'; exec $2" fd
+          [ ! -e "$file" ] || { mv "$file" "$file.${pids[$1]}"; rm "$file.keys"; }
           mkfifo "$file.keys"
           shown[$1]=0
           if [ "$TOUR_TERMINALS" = yes ]; then

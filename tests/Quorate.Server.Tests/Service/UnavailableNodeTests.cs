@@ -16,8 +16,7 @@ public sealed class UnavailableNodeTests
             "quorum lost", "quorum_lost",
             [
                 "quorum is lost: 2 of 2 voters are required, but \"n2\" (http://127.0.0.1:22380) is unreachable",
-                "restart it", "Only if no member has a leader",
-                "stop all members and run `quorate recover --data-dir none`",
+                "restart it",
             ]
         },
         {
@@ -64,6 +63,7 @@ public sealed class UnavailableNodeTests
         var status = (await api.GetAsync("/status")).Json.GetProperty("trouble").GetString();
 
         Assert.All(words, text => Assert.Contains(text, status, StringComparison.Ordinal));
+        Assert.DoesNotContain("quorate recover", status);
         foreach (var refused in new[] { write, read, removal, transfer })
         {
             Assert.Equal((HttpStatusCode.ServiceUnavailable, status), (refused.Status, refused.Message));

@@ -134,12 +134,13 @@ internal sealed class Responder(ClusterCalls cluster)
     public Task SendTextAsync(HttpResponse response, string text) =>
         WriteAsync(response, System.Text.Encoding.UTF8.GetBytes(text), Text);
 
-    /// <summary>Sends a 307 redirect.</summary>
+    /// <summary>Sends a 307 redirect to the leader. Without a body, it would look like a success in curl.</summary>
     public Task RedirectAsync(HttpResponse response, string location)
     {
         response.StatusCode = StatusCodes.Status307TemporaryRedirect;
         response.Headers[HeaderNames.Location] = location;
-        return SendNothingAsync(response);
+        return SendTextAsync(
+            response, "Nothing was done: this node is not the leader. Follow the redirect (with curl, add -L).\n");
     }
 
     /// <summary>Sends a service layer failure as an error response.</summary>
