@@ -26,6 +26,9 @@ internal sealed class DiskSpace(
     // A disk shortage ends only when free space exceeds the reserve by a quarter, to avoid flapping.
     private const int ReliefShare = 4;
 
+    // Resizing the ballast replaces its file, so a change of up to an eighth is skipped.
+    private const int BallastToleranceShare = 8;
+
     private const int BallastShareMax = 8;
     private const int MeasuresPerWalSegment = 16;
 
@@ -92,13 +95,13 @@ internal sealed class DiskSpace(
     /// </param>
     public void MeasureIfDue(bool isReceiving)
     {
-        _resizeTick = isReceiving ? Now + _options.ElectionTicks : _resizeTick;
-        var interval = Pressure != DiskPressure.Full && IsWalStalled() ? 1
-            : Pressure != DiskPressure.None ? _options.HeartbeatTicks
-            : _options.ElectionTicks;
-        var isDue = measure is not null && (_measured is not var (tick, walBytes) || Now - tick >= interval
-            || wal.WrittenBytes - walBytes >= _options.SegmentBytes / MeasuresPerWalSegment);
-        if (isDue)
+        if (isReceiving)
+        {
+            _resizeTick = Now + _options.ElectionTicks;
+        }
+
+        var intervalTicks = ComputeIntervalTicks();
+        if (measure is not null && IsMeasurementDue(intervalTicks))
         {
             Update();
         }
@@ -119,7 +122,11 @@ internal sealed class DiskSpace(
         var isDue = _requested is not { } last || root.Tables.Floors != last.Floors
             || wal.WrittenBytes - last.WalBytes >= _options.SegmentBytes / 2
             || (Pressure == DiskPressure.Full && (root.Applied.Index, Pressure) != (last.Applied, last.Pressure));
-        _requested = isDue ? (wal.WrittenBytes, root.Tables.Floors, root.Applied.Index, Pressure) : _requested;
+        if (isDue)
+        {
+            _requested = (wal.WrittenBytes, root.Tables.Floors, root.Applied.Index, Pressure);
+        }
+
         return isDue;
     }
 
@@ -154,6 +161,28 @@ internal sealed class DiskSpace(
         }
     }
 
+    private int ComputeIntervalTicks()
+    {
+        // The last measurement does not reflect this stall yet.
+        if (Pressure != DiskPressure.Full && IsWalStalled())
+        {
+            return 1;
+        }
+
+        return Pressure == DiskPressure.None ? _options.ElectionTicks : _options.HeartbeatTicks;
+    }
+
+    private bool IsMeasurementDue(int intervalTicks)
+    {
+        if (_measured is not { } last)
+        {
+            return true;
+        }
+
+        return Now - last.Tick >= intervalTicks
+            || wal.WrittenBytes - last.WalBytes >= _options.SegmentBytes / MeasuresPerWalSegment;
+    }
+
     private void Update()
     {
         _measured = (Now, wal.WrittenBytes);
@@ -164,22 +193,26 @@ internal sealed class DiskSpace(
             return;
         }
 
-        var (stats, ballast, isStalled) = (state.Root.Stats, _ballast.Measure(), IsWalStalled());
-        var (pending, target) = (stats.UnflushedBytes + UnappliedBytes(), ComputeBallastBytes(stats, disk));
+        var stats = state.Root.Stats;
+        var ballast = _ballast.Measure();
+        var isStalled = IsWalStalled();
+        var pending = stats.UnflushedBytes + UnappliedBytes();
+        var target = ComputeBallastBytes(stats, disk);
         var reserve = disk.Reserve(_options.DiskReserveBytes);
         AvailableBytes = disk.FreeBytes + ballast;
         _headroomBytes = AvailableBytes - target - pending - reserve;
         _hasReserve = disk.FreeBytes >= reserve;
         UpdateShortage(reserve);
         _usage = new DiskUsage(disk.TotalBytes, disk.FreeBytes, _isShort ? 0 : _headroomBytes);
-        Pressure = isStalled || _isExhausted ? DiskPressure.Full
-            : _isShort || _headroomBytes < UnflushedSegmentsMax * _segmentBytes ? DiskPressure.Low
-            : DiskPressure.None;
+        Pressure = ComputePressure(isStalled);
+        if (!isStalled)
+        {
+            _walFlowedTick = Now;
+        }
 
         // A checkpoint normally has priority for the free space, because completing it lets the WAL reuse old files.
         // But if the WAL stays stalled for lack of space, the WAL gets all of it. The blocked entries may be the very
         // deletes and compactions that would free more space.
-        _walFlowedTick = isStalled ? _walFlowedTick : Now;
         var isWalFirst = !HasWalDisk && !_isCheckpointing && Now - _walFlowedTick > 2 * _options.HeartbeatTicks;
         var spare = disk.FreeBytes - pending - (_segmentBytes / 4);
         if (isWalFirst)
@@ -190,11 +223,33 @@ internal sealed class DiskSpace(
         {
             // If ample space vanishes at once, deleting old WAL files makes up for the ballast, unless they are linked.
             var isAmple = _headroomBytes > (ballast > 0 ? 2 * AmpleBytes : AmpleBytes) && !wal.HasLinkableSegments;
-            spare -= ResizeBallast(ballast, isAmple ? 0 : target, spare) - ballast;
+            var resized = ResizeBallast(ballast, isAmple ? 0 : target, spare);
+            spare -= resized - ballast;
         }
 
-        var growthBytesMax = HasWalDisk ? long.MaxValue : isWalFirst ? disk.FreeBytes : spare;
-        wal.Limit(Pressure == DiskPressure.None ? null : growthBytesMax, _isExhausted && !HasWalDisk);
+        LimitWal(isWalFirst ? disk.FreeBytes : spare);
+    }
+
+    private DiskPressure ComputePressure(bool isWalStalled)
+    {
+        if (isWalStalled || _isExhausted)
+        {
+            return DiskPressure.Full;
+        }
+
+        var isLow = _isShort || _headroomBytes < UnflushedSegmentsMax * _segmentBytes;
+        return isLow ? DiskPressure.Low : DiskPressure.None;
+    }
+
+    private void LimitWal(long availableBytes)
+    {
+        long? growthBytesMax = null;
+        if (Pressure != DiskPressure.None)
+        {
+            growthBytesMax = HasWalDisk ? long.MaxValue : availableBytes;
+        }
+
+        wal.Limit(growthBytesMax, shedsPrepared: _isExhausted && !HasWalDisk);
     }
 
     // Returns the size for the ballast, the placeholder file that reserves disk space for one checkpoint. That space
@@ -205,21 +260,33 @@ internal sealed class DiskSpace(
         var stored = stats.SegmentBytes + stats.UnflushedBytes;
         var needed = Math.Min(stored, UnflushedSegmentsMax * _segmentBytes) + stats.RecordBytes
             + store.Snapshots.NewestBytes;
-        needed = HasWalDisk ? Math.Max(needed, _segmentBytes) : needed;
+        if (HasWalDisk)
+        {
+            needed = Math.Max(needed, _segmentBytes);
+        }
+
         return needed < _segmentBytes / 4 ? 0 : Math.Min(needed, disk.TotalBytes / BallastShareMax);
     }
 
-    // Resizes the ballast file and returns its size. Small changes are skipped, because resizing replaces the file.
+    // Resizes the ballast file and returns its size.
     private long ResizeBallast(long current, long target, long spare)
     {
         var wanted = Math.Min(target, current + Math.Max(0, spare));
-        if (Math.Abs(wanted - current) <= current / 8 || Now < _resizeTick
-            || (_isCheckpointing && spare - (wanted - current) < _segmentBytes))
+        var growth = wanted - current;
+        if (Math.Abs(growth) <= current / BallastToleranceShare || Now < _resizeTick)
         {
             return current;
         }
 
-        _resizeTick = Now + (_ballast.Resize(wanted) ? _options.HeartbeatTicks : _options.ElectionTicks);
+        // A running checkpoint needs space for its next file.
+        if (_isCheckpointing && spare - growth < _segmentBytes)
+        {
+            return current;
+        }
+
+        var startedAt = Now;
+        var isResized = _ballast.Resize(wanted);
+        _resizeTick = startedAt + (isResized ? _options.HeartbeatTicks : _options.ElectionTicks);
         return wanted;
     }
 

@@ -24,6 +24,9 @@ internal sealed class MemoryMonitor(MemberOptions options, long? limitBytes, ILo
     // uses that memory only briefly, because the next checkpoint frees it.
     private const long BurstBytesMax = 64 << 20;
 
+    // The store gets at least a sixth of the memory, because the reserved amounts may exceed a small limit.
+    private const int SmallLimitShare = 6;
+
     private const int WarningPercent = 80;
 
     // A memory warning or shortage ends only when usage falls to this percentage of its threshold, to avoid flapping.
@@ -72,7 +75,11 @@ internal sealed class MemoryMonitor(MemberOptions options, long? limitBytes, ILo
             store, isCompacted && retainedBytes < usual - Relief(usual), usual, tableBytes);
         _isHigh = Exceeds(usual / 100 * WarningPercent, wasHigh);
         IsShort = _usedBytes >= _extendedBytes && Exceeds(usual, wasShort);
-        _extendedBytes = IsShort ? 0 : _extendedBytes;
+        if (IsShort)
+        {
+            _extendedBytes = 0;
+        }
+
         _recordBytes = store.RecordBytes + tableBytes;
         PeakBytes = Math.Max(_usedBytes, _recordBytes + store.IndexBytes);
 
@@ -118,7 +125,7 @@ internal sealed class MemoryMonitor(MemberOptions options, long? limitBytes, ILo
     private long ComputeUsualAlarmBytes(long limit)
     {
         var reserved = OverheadBytes + (options.InMemory ? MemoryWalBytes : options.ValueCacheBytes);
-        return Math.Max(limit / 6, (limit - reserved) / 2);
+        return Math.Max(limit / SmallLimitShare, (limit - reserved) / 2);
     }
 
     // Breaks a deadlock after a large delete. The delete's tombstones can keep memory usage above the alarm threshold.

@@ -63,10 +63,17 @@ internal sealed class SpaceMonitor(
             > Math.Min(Limits.QuotaBytes, Math.Max(_measured.HeadroomBytes, 4 << 20)) / SpacePolicy.StepShare;
 
     /// <summary>Returns the budget of a version of the store. All writes that see that version share it.</summary>
-    public SpaceBudget BudgetOf(StoreRoot root) =>
-        _budget is { } last && ReferenceEquals(last.Root, root) && ReferenceEquals(last.Limits, _limits)
-            ? last
-            : _budget = new SpaceBudget(root, _limits);
+    public SpaceBudget BudgetOf(StoreRoot root)
+    {
+        if (_budget is { } last && ReferenceEquals(last.Root, root) && ReferenceEquals(last.Limits, _limits))
+        {
+            return last;
+        }
+
+        var budget = new SpaceBudget(root, _limits);
+        _budget = budget;
+        return budget;
+    }
 
     /// <summary>Reports that a write waits for space. It must report that again until it fits.</summary>
     public void OnWaiting(SpaceRequest write)
@@ -87,7 +94,11 @@ internal sealed class SpaceMonitor(
         var (now, root, count) = (context.Clock.Now, state.Root, state.Machine.Work.RevokedClaims);
         _revoked = (count, count > _revoked.Count ? now + context.Options.ElectionTicks : _revoked.UntilTick);
         _delaysClaims = now < _revoked.UntilTick;
-        _leaderlessTick = core.Leader == NodeId.None ? now : _leaderlessTick;
+        if (core.Leader == NodeId.None)
+        {
+            _leaderlessTick = now;
+        }
+
         IsNewlyExpired = (_retention.Tick(root.Revision, now) || IsNewlyExpired) && core.Leader == context.Self
             && _retention.Expired > Math.Max(root.LastCompaction.Value, Revision.Empty.Value);
     }
@@ -120,8 +131,11 @@ internal sealed class SpaceMonitor(
     /// <param name="proposals">Receives the commands; null if this member must not propose any.</param>
     public void Update(ReadView view, ClusterVitals cluster, Queue<ProposalRequest>? proposals)
     {
-        var (root, now, elections) = (view.Root, context.Clock.Now, context.Options.ElectionTicks);
-        var (size, live) = (root.SizeBytes, root.Stats.LiveBytes);
+        var root = view.Root;
+        var now = context.Clock.Now;
+        var elections = context.Options.ElectionTicks;
+        var size = root.SizeBytes;
+        var live = root.Stats.LiveBytes;
         var headroom = cluster.FindDiskHeadroom(trustsAbsent: now - _leaderlessTick < ReportElections * elections);
         _limits = _limits with
         {
@@ -130,8 +144,7 @@ internal sealed class SpaceMonitor(
             DiskBytes = headroom == long.MaxValue ? headroom : size + headroom,
             CompactsEarly = !cluster.All.Any(static report => report.HasSetRetention),
         };
-        _hasGrownByPuts = !view.Alarms.StopsPuts
-            && (size == _measured.Bytes ? _hasGrownByPuts : size > _measured.Bytes && live >= _measured.LiveBytes);
+        _hasGrownByPuts = !view.Alarms.StopsPuts && HasGrownByPuts(size, live);
         var settledTick = now + (SettlingElections * elections);
         if (root.Floors != _diskSettling.Floors)
         {
@@ -140,17 +153,67 @@ internal sealed class SpaceMonitor(
         }
 
         _measured = (size, live, Math.Min(headroom, Disk.Usage?.HeadroomBytes ?? long.MaxValue));
-        _longExpired = IsNewlyExpired && clock is { IsAgreed: true, NowMs: > 0 and var nowMs }
-            ? root.RevisionAt(nowMs - (long)SpacePolicy.LongRetention.TotalMilliseconds).AtOrBefore
-            : _longExpired;
+        UpdateLongExpired(root);
         Memory.Publish(cluster);
         state.IsMemoryLow =
             SpacePolicy.IsLow(BudgetOf(root), ResourceUse.OfMemory(Memory.PeakBytes, Memory.LimitBytes));
 
         var revisions = root.Revision.Value - root.LastCompaction.Value;
+        var usage = CollectUsage(root, cluster, now, revisions);
+        _asking = null;
+        IsNewlyExpired = IsNewlyExpired && proposals is not null && executor.IsCompacting;
+        if (proposals is null)
+        {
+            return;
+        }
+
+        foreach (var action in executor.Run(SpacePolicy.Decide(usage), view, proposals))
+        {
+            if (action is SpaceAction.SetAlarm { ClearsItself: false })
+            {
+                _hasGrownByPuts = false;
+            }
+
+            if (action is SpaceAction.Compact { Cause: { Resource: Resource.Memory } cause }
+                && cause.Member != NodeId.None)
+            {
+                _memorySettling = (settledTick, revisions);
+            }
+        }
+    }
+
+    // Whether the last change of size came from puts. Deletes grow the store too, but they reduce its live data.
+    private bool HasGrownByPuts(long size, long live)
+    {
+        if (size == _measured.Bytes)
+        {
+            return _hasGrownByPuts;
+        }
+
+        return size > _measured.Bytes && live >= _measured.LiveBytes;
+    }
+
+    private void UpdateLongExpired(StoreRoot root)
+    {
+        if (!IsNewlyExpired || !clock.IsAgreed)
+        {
+            return;
+        }
+
+        var nowMs = clock.NowMs;
+        if (nowMs > 0)
+        {
+            _longExpired = root.RevisionAt(nowMs - (long)SpacePolicy.LongRetention.TotalMilliseconds).AtOrBefore;
+        }
+    }
+
+    // Collects the policy's input, which takes the waiting writes.
+    private SpaceUsage CollectUsage(StoreRoot root, ClusterVitals cluster, long now, long revisions)
+    {
         var isMemorySettled = now >= _memorySettling.UntilTick || revisions >= _memorySettling.Revisions;
-        var isDiskSettled = (now >= _diskSettling.UntilTick && !IsReclaimingDisk()) || size >= _diskSettling.Bytes;
-        var usage = new SpaceUsage(BudgetOf(root), cluster, context.Self)
+        var isDiskSettled =
+            (now >= _diskSettling.UntilTick && !IsReclaimingDisk()) || root.SizeBytes >= _diskSettling.Bytes;
+        return new SpaceUsage(BudgetOf(root), cluster, context.Self)
         {
             Leads = core.Leader == context.Self,
             Waiting = TakeWaiting(),
@@ -163,16 +226,6 @@ internal sealed class SpaceMonitor(
             IsNewlyExpired = IsNewlyExpired,
             LongExpiredRevision = _longExpired,
         };
-        (_asking, IsNewlyExpired) = (null, IsNewlyExpired && proposals is not null && executor.IsCompacting);
-        foreach (var action in proposals is null ? [] : executor.Run(SpacePolicy.Decide(usage), view, proposals))
-        {
-            _hasGrownByPuts &= action is not SpaceAction.SetAlarm { ClearsItself: false };
-            if (action is SpaceAction.Compact { Cause: { Resource: Resource.Memory } cause }
-                && cause.Member != NodeId.None)
-            {
-                _memorySettling = (settledTick, revisions);
-            }
-        }
     }
 
     private SpaceRequest[] TakeWaiting()

@@ -26,9 +26,22 @@ internal static class SpacePolicy
     // A store with less live data counts as this large, so that releasing its few locks is no mass delete.
     private const long LiveBytesMin = 512 << 10;
 
+    // A prefix that pays with its own history gives up a quarter of it beyond the need, so that further writes fit.
+    private const int PrefixStepShare = 4;
+
+    // A member that asks for a compaction does not report how much it needs, so up to a quarter of the history goes.
+    private const int RequestedShare = 4;
+
+    // A prefix that takes more than a quarter of the long history is busy, and keeps only the normal retention.
+    private const int BusyShare = 4;
+
+    // Pins stop holding expired history once the history is as large as a third of the free space.
+    private const int CrowdedShare = 3;
+
     public static List<SpaceAction> Decide(SpaceUsage usage)
     {
-        var (budget, root) = (usage.Budget, usage.Budget.Root);
+        var budget = usage.Budget;
+        var root = budget.Root;
         List<SpaceAction> actions = [];
         if (budget.Limits.CompactsEarly)
         {
@@ -36,10 +49,14 @@ internal static class SpacePolicy
             actions.AddRange(ForResources(usage).OfType<Compact>());
         }
 
-        if (usage.Leads)
+        if (usage.Leads && usage.ExpiredRevision > root.LastCompaction.Value)
         {
-            actions.AddRange(usage.ExpiredRevision > root.LastCompaction.Value ? ForRetention(usage) : []);
-            actions.AddRange(root.FeatureLevel >= AlarmTable.LevelOfAllKinds ? ForAlarms(usage) : []);
+            actions.AddRange(ForRetention(usage));
+        }
+
+        if (usage.Leads && root.FeatureLevel >= AlarmTable.LevelOfAllKinds)
+        {
+            actions.AddRange(ForAlarms(usage));
         }
 
         actions.RemoveAll(action => action is Compact && root.Tables.Alarms.StopsWrites);
@@ -65,11 +82,21 @@ internal static class SpacePolicy
     /// <summary>Decides about a write that does not fit its account's share.</summary>
     public static SpaceVerdict Admit(SpaceBudget budget, SpaceRequest write)
     {
-        var (shares, account) = (budget.Of(write.Resource), AccountOf(budget, write));
-        return write.Bytes <= shares.ReachableBytesOf(account) ? SpaceVerdict.Wait
-            : budget.Limits.CompactsEarly && account != Unlimited && CanCompactPrefix(budget)
-                && shares.HistoryOf(account) > shares.FreeableOf(account) ? SpaceVerdict.WaitBriefly
-            : SpaceVerdict.Reject;
+        var shares = budget.Of(write.Resource);
+        var account = AccountOf(budget, write);
+        if (write.Bytes <= shares.ReachableBytesOf(account))
+        {
+            return SpaceVerdict.Wait;
+        }
+
+        if (!budget.Limits.CompactsEarly || account == Unlimited || !CanCompactPrefix(budget))
+        {
+            return SpaceVerdict.Reject;
+        }
+
+        // Some of the history that a policy keeps may have expired by now.
+        var hasKeptHistory = shares.HistoryOf(account) > shares.FreeableOf(account);
+        return hasKeptHistory ? SpaceVerdict.WaitBriefly : SpaceVerdict.Reject;
     }
 
     /// <summary>Whether a resource is past its mark, and history takes at least one step of it.</summary>
@@ -87,7 +114,10 @@ internal static class SpacePolicy
         var bytes = root.Stats.KeptBytes - root.Stats.LiveBytes;
         for (var at = 0; at < root.Tables.Policies.Prefixes.Length; at++)
         {
-            bytes -= root.Tables.Policies.Prefixes[at].KeepHistorySeconds > 0 ? root.Space[at].History : 0;
+            if (root.Tables.Policies.Prefixes[at].KeepHistorySeconds > 0)
+            {
+                bytes -= root.Space[at].History;
+            }
         }
 
         return Math.Max(0, Math.Min(bytes, root.CompactableBytes));
@@ -95,8 +125,10 @@ internal static class SpacePolicy
 
     private static long SmallPartOf(long bytes) => Math.Min(LongHistoryBytes, bytes / StepShare);
 
-    private static bool CanFreeQuota(StoreRoot root, SpaceLimits limits, long bytes) => limits.CompactsEarly
-        && root.SizeBytes + bytes - root.CompactableBytes < limits.QuotaBytes && !root.Tables.Alarms.StopsPuts;
+    private static bool CanFreeQuota(StoreRoot root, SpaceLimits limits, long bytes) =>
+        limits.CompactsEarly
+        && root.SizeBytes + bytes - root.CompactableBytes < limits.QuotaBytes
+        && !root.Tables.Alarms.StopsPuts;
 
     private static bool CanCompactPrefix(SpaceBudget budget) => budget.Root.FeatureLevel >= FloorTable.PrefixLevel;
 
@@ -105,28 +137,50 @@ internal static class SpacePolicy
 
     private static Compact? ForWrite(SpaceUsage usage, SpaceRequest write)
     {
-        var (budget, quota) = (usage.Budget, usage.Budget.Limits.QuotaBytes);
-        var (shares, account) = (budget.Of(write.Resource), AccountOf(budget, write));
-        var need = account == Unlimited
-            ? budget.Root.SizeBytes + write.Bytes + 1 - quota
-            : write.Bytes - shares.FreeBytesOf(account);
-        if (need <= 0 || (account == Unlimited && !CanFreeQuota(budget.Root, budget.Limits, write.Bytes)))
+        var account = AccountOf(usage.Budget, write);
+        return account == Unlimited ? ForWriteOverQuota(usage, write) : ForWriteOverShare(usage.Budget, write, account);
+    }
+
+    private static Compact? ForWriteOverQuota(SpaceUsage usage, SpaceRequest write)
+    {
+        var budget = usage.Budget;
+        var quota = budget.Limits.QuotaBytes;
+
+        // The store must stay at least one byte below its quota.
+        var need = budget.Root.SizeBytes + write.Bytes + 1 - quota;
+        if (need <= 0 || !CanFreeQuota(budget.Root, budget.Limits, write.Bytes))
         {
             return null;
         }
 
-        if (account == Unlimited)
+        var amount = new HistoryAmount(Least: need, Most: need + (quota / StepShare));
+        return Relieve(budget, amount, new Shortage(Resource.Quota, usage.SmallestQuota));
+    }
+
+    private static Compact? ForWriteOverShare(SpaceBudget budget, SpaceRequest write, int account)
+    {
+        var shares = budget.Of(write.Resource);
+        var need = write.Bytes - shares.FreeBytesOf(account);
+        if (need <= 0)
         {
-            return Relieve(budget, new(need, need + (quota / StepShare)), new(Resource.Quota, usage.SmallestQuota));
+            return null;
         }
 
-        // A prefix pays with its own history first, and gives up a quarter of it beyond the need.
+        // A prefix pays with its own history first.
         var cause = new Shortage(shares.Resource);
-        return shares.FreeableOf(account) > 0 || Admit(budget, write) == SpaceVerdict.WaitBriefly
-            ? Early(budget, account, new(need, need + (shares.HistoryOf(account) / 4)), cause)
-            : Admit(budget, write) == SpaceVerdict.Wait
-                ? Relieve(budget, new(need, need + (shares.Capacity / StepShare)), cause)
-                : null;
+        if (shares.FreeableOf(account) > 0 || Admit(budget, write) == SpaceVerdict.WaitBriefly)
+        {
+            var amount = new HistoryAmount(Least: need, Most: need + (shares.HistoryOf(account) / PrefixStepShare));
+            return Early(budget, account, amount, cause);
+        }
+
+        if (Admit(budget, write) == SpaceVerdict.Wait)
+        {
+            var amount = new HistoryAmount(Least: need, Most: need + (shares.Capacity / StepShare));
+            return Relieve(budget, amount, cause);
+        }
+
+        return null;
     }
 
     private static IEnumerable<Compact?> ForResources(SpaceUsage usage)
@@ -145,9 +199,10 @@ internal static class SpacePolicy
             yield return needed ?? ForResource(budget, ResourceUse.OfQuota(budget), usage.SmallestQuota);
         }
 
-        if (usage is { Leads: true, Asking: { } asking } && budget.Storage.FreeableBytes is > 0 and var history)
+        if (usage is { Leads: true, Asking: { } asking } && budget.Storage.FreeableBytes > 0)
         {
-            yield return Relieve(budget, new(Least: 1, history / 4), new(Resource: null, asking));
+            var amount = new HistoryAmount(Least: 1, Most: budget.Storage.FreeableBytes / RequestedShare);
+            yield return Relieve(budget, amount, new Shortage(Resource: null, asking));
         }
     }
 
@@ -177,15 +232,27 @@ internal static class SpacePolicy
     private static Compact Relieve(SpaceBudget budget, HistoryAmount amount, Shortage cause)
     {
         var shares = budget.Of(cause.Resource ?? Resource.Quota);
-        var (account, surplus) = LimitedAccounts(budget).Select(at => (at, Bytes: SurplusOf(at)))
-            .Prepend((Unlimited, Bytes: 0)).MaxBy(static one => one.Bytes);
-        return account == Unlimited
-            ? Early(budget, Unlimited, amount, cause)
-            : Early(budget, account, amount with { Least = Math.Min(amount.Least, surplus) }, cause);
+        var (account, surplus) = LimitedAccounts(budget)
+            .Select(at => (at, Bytes: SurplusOf(at)))
+            .Prepend((Unlimited, Bytes: 0))
+            .MaxBy(static one => one.Bytes);
+        if (account == Unlimited)
+        {
+            return Early(budget, Unlimited, amount, cause);
+        }
 
-        long SurplusOf(int at) => amount.Least <= 0 && shares.FreeableOf(at) > shares.FreeableBytes / 2
-            ? shares.FreeableOf(at)
-            : shares.SurplusOf(at);
+        return Early(budget, account, amount with { Least = Math.Min(amount.Least, surplus) }, cause);
+
+        long SurplusOf(int at)
+        {
+            var isPrecaution = amount.Least <= 0;
+            if (isPrecaution && shares.FreeableOf(at) > shares.FreeableBytes / 2)
+            {
+                return shares.FreeableOf(at);
+            }
+
+            return shares.SurplusOf(at);
+        }
     }
 
     // Users' pins stop only a precaution. A compaction of one prefix leaves them in place.
@@ -197,55 +264,86 @@ internal static class SpacePolicy
         return new(compacted, upTo, amount with { CountsValues = countsValues }, cause);
     }
 
-    private static long UpTo(StoreRoot root, bool overridesPins) =>
-        overridesPins ? root.CompactableUpTo : root.Tables.Claims.OldestPin?.Revision.Value ?? root.Revision.Value;
+    private static long UpTo(StoreRoot root, bool overridesPins)
+    {
+        if (overridesPins)
+        {
+            return root.CompactableUpTo;
+        }
+
+        return root.Tables.Claims.OldestPin?.Revision.Value ?? root.Revision.Value;
+    }
 
     private static IEnumerable<int> LimitedAccounts(SpaceBudget budget) =>
         Enumerable.Range(0, budget.Policies.Prefixes.Length).Where(at => budget.Policies.Prefixes[at].HasLimit);
 
     private static IEnumerable<Compact> ForRetention(SpaceUsage usage)
     {
-        var (budget, root, limits) = (usage.Budget, usage.Budget.Root, usage.Budget.Limits);
-        var (unpinned, overdue) = (Expired(overridesPins: false), Expired(overridesPins: true));
-        SpaceShares[] all = [budget.Storage, budget.Memory];
+        var budget = usage.Budget;
+        var root = budget.Root;
+        var limits = budget.Limits;
+        var upToPins = Math.Min(usage.ExpiredRevision, UpTo(root, overridesPins: false));
+        var pastPins = Math.Min(usage.ExpiredRevision, UpTo(root, overridesPins: true));
+        SpaceShares[] resources = [budget.Storage, budget.Memory];
         var longBytes = SmallPartOf(Math.Min(limits.QuotaBytes, limits.MemoryBytes));
         var excess = root.CompactableBytes - longBytes;
-        var isCrowded = root.Tables.Alarms.StopsPuts
-            || all.Any(static shares => 3 * shares.HistoryOf(Unlimited) >= shares.Capacity - shares.UsedBytes);
+        var overridesPins = root.Tables.Alarms.StopsPuts || resources.Any(IsCrowded);
 
         // A busy prefix keeps neither the others from the long retention nor their pins from holding history.
-        var (isLong, busy) = (limits.CompactsEarly && excess > 0, new List<Compact>());
+        var exceedsLongHistory = limits.CompactsEarly && excess > 0;
+        List<Compact> ofPrefixes = [];
         foreach (var account in LimitedAccounts(budget))
         {
-            var isPressed = unpinned < overdue && all.Any(one => one.HistoryOf(account) > one.FreeBytesOf(account));
-            isCrowded |= isPressed && !CanCompactPrefix(budget);
-            var isBusy = isLong && budget.Storage.HistoryOf(account) > longBytes / 4;
-            if (CanCompactPrefix(budget) && (isPressed || isBusy))
+            var needsPinnedSpace = upToPins < pastPins
+                && resources.Any(shares => shares.HistoryOf(account) > shares.FreeBytesOf(account));
+            var isBusy = exceedsLongHistory && budget.Storage.HistoryOf(account) > longBytes / BusyShare;
+            if (!CanCompactPrefix(budget))
+            {
+                overridesPins |= needsPinnedSpace;
+            }
+            else if (needsPinnedSpace || isBusy)
             {
                 excess -= budget.Storage.FreeableOf(account);
-                busy.Add(new(account, isPressed ? overdue : unpinned, HistoryAmount.All));
+                ofPrefixes.Add(new Compact(account, needsPinnedSpace ? pastPins : upToPins, HistoryAmount.All));
             }
         }
 
-        var upTo = isCrowded ? overdue : unpinned;
-        Compact whole = !limits.CompactsEarly ? new(Unlimited, upTo, HistoryAmount.All)
-            : excess > 0 ? new(Unlimited, upTo, new(excess, excess + (longBytes / StepShare)))
-            : new(Unlimited, Math.Min(upTo, usage.LongExpiredRevision), HistoryAmount.All);
-        return usage.IsNewlyExpired ? [whole, .. busy] : [whole];
+        var upTo = overridesPins ? pastPins : upToPins;
+        var ofAllKeys = ForRetentionOfAllKeys(usage, upTo, excess, longBytes);
+        return usage.IsNewlyExpired ? [ofAllKeys, .. ofPrefixes] : [ofAllKeys];
+    }
 
-        long Expired(bool overridesPins) => Math.Min(usage.ExpiredRevision, UpTo(root, overridesPins));
+    private static bool IsCrowded(SpaceShares shares) =>
+        CrowdedShare * shares.HistoryOf(Unlimited) >= shares.Capacity - shares.UsedBytes;
+
+    // A retention that an operator has set is exact. The default one keeps up to longBytes for LongRetention.
+    private static Compact ForRetentionOfAllKeys(SpaceUsage usage, long upTo, long excess, long longBytes)
+    {
+        if (!usage.Budget.Limits.CompactsEarly)
+        {
+            return new Compact(Unlimited, upTo, HistoryAmount.All);
+        }
+
+        if (excess > 0)
+        {
+            var amount = new HistoryAmount(Least: excess, Most: excess + (longBytes / StepShare));
+            return new Compact(Unlimited, upTo, amount);
+        }
+
+        return new Compact(Unlimited, Math.Min(upTo, usage.LongExpiredRevision), HistoryAmount.All);
     }
 
     private static IEnumerable<SetAlarm> ForAlarms(SpaceUsage usage)
     {
-        var (cluster, alarms) = (usage.Cluster, usage.Budget.Root.Tables.Alarms);
+        var cluster = usage.Cluster;
+        var alarms = usage.Budget.Root.Tables.Alarms;
 
         // A member without memory would be killed, and could not reload its store. One with a full disk only falls
         // behind, so that stops puts only if the others are no quorum.
         foreach (var report in cluster.All)
         {
-            if ((report.IsShortOfMemory || (report.IsShortOfSpace && cluster.LacksSpace))
-                && !alarms.Alarms.Contains(new Alarm(report.Member.Value, AlarmKind.NoSpace)))
+            var mustStopPuts = report.IsShortOfMemory || (report.IsShortOfSpace && cluster.LacksSpace);
+            if (mustStopPuts && !alarms.Alarms.Contains(new Alarm(report.Member.Value, AlarmKind.NoSpace)))
             {
                 yield return new(report.Member, IsRaised: true);
             }
@@ -254,8 +352,7 @@ internal static class SpacePolicy
         foreach (var alarm in alarms.Alarms.Where(one => one.Kind == AlarmKind.NoSpace && alarms.ClearsItself(one)))
         {
             var member = new NodeId(alarm.MemberId);
-            if (!cluster.Has(member) || (cluster.Of(member) is not { IsShortOfMemory: true }
-                && (cluster.HasSpace || cluster.Of(member) is { IsShortOfSpace: false })))
+            if (IsShortageOver(cluster, member))
             {
                 yield return new(member, IsRaised: false);
             }
@@ -267,5 +364,20 @@ internal static class SpacePolicy
         {
             yield return new(full.Member, IsRaised: true, ClearsItself: false);
         }
+    }
+
+    private static bool IsShortageOver(ClusterVitals cluster, NodeId member)
+    {
+        if (!cluster.Has(member))
+        {
+            return true;
+        }
+
+        if (cluster.Of(member) is { IsShortOfMemory: true })
+        {
+            return false;
+        }
+
+        return cluster.HasSpace || cluster.Of(member) is { IsShortOfSpace: false };
     }
 }

@@ -19,11 +19,31 @@ internal sealed class SpaceShares
     // Accounts leave 1/20 of the capacity free, and are guaranteed 1/16 of the spare space between them.
     private const int MarginShare = 20, GuaranteedShare = 16;
 
+    // Accounts may grow into a common pool of half the spare space. Half of that pool is split evenly among them.
+    private const int PoolShare = 2, EvenShare = 2;
+
     // An estimate of what a key takes in the index.
     private const int IndexEntryBytes = 32;
 
     private readonly Account[] _accounts;
-    private readonly long _spare, _free, _guaranteed, _share, _pool, _excess, _firmExcess;
+
+    // The space that is available to accounts beyond their reserved limits.
+    private readonly long _spare;
+
+    // The space that is available to accounts beyond what they would hold after a compaction.
+    private readonly long _free;
+
+    // What each account may hold beyond its limit, however much history the others have.
+    private readonly long _guaranteed;
+
+    // What all accounts together may hold beyond their limits.
+    private readonly long _pool;
+
+    // Each account's even part of the pool, now and after a compaction.
+    private readonly long _share, _shareAfterCompaction;
+
+    // What all accounts together hold beyond their limits, now and after a compaction.
+    private readonly long _excess, _excessAfterCompaction;
 
     /// <summary>Computes the shares.</summary>
     /// <param name="root">The store.</param>
@@ -31,44 +51,44 @@ internal sealed class SpaceShares
     /// <param name="isMemory">Whether to divide the memory, or else the smaller of quota and disk space.</param>
     public SpaceShares(StoreRoot root, SpaceLimits limits, bool isMemory)
     {
-        (Resource, Capacity) = isMemory ? (Resource.Memory, limits.MemoryBytes)
-            : limits.DiskBytes < limits.QuotaBytes ? (Resource.Disk, limits.DiskBytes)
-            : (Resource.Quota, limits.QuotaBytes);
+        (Resource, Capacity) = ChooseResource(limits, isMemory);
         var stats = root.Stats;
         CountsValues = !isMemory || limits.InMemory;
-        var (held, live) =
-            CountsValues ? (stats.KeptBytes, stats.LiveBytes) : (stats.RecordBytes, stats.LiveRecordBytes);
+        var held = CountsValues ? stats.KeptBytes : stats.RecordBytes;
+        var live = CountsValues ? stats.LiveBytes : stats.LiveRecordBytes;
         UsedBytes = isMemory ? held + (stats.Keys * IndexEntryBytes) + root.Tables.MemoryBytes : root.SizeBytes;
         FreeableBytes = limits.CompactsEarly ? Math.Min(root.CompactableBytes, held - live) : 0;
         _accounts = new Account[root.Tables.Policies.Prefixes.Length + 1];
         At(Unlimited) = new Account { Held = UsedBytes, History = held - live };
         Measure(root, isMemory);
 
-        var (count, limited, firm, freeable) = (0, 0.0, 0L, 0L);
-        foreach (var account in _accounts.AsSpan(1))
-        {
-            count += account.HasLimit ? 1 : 0;
-            (limited, firm, freeable) = (limited + account.Limit, firm + account.Firm, freeable + account.Freeable);
-        }
-
-        At(Unlimited).Freeable = Math.Max(0, Math.Min(FreeableBytes - freeable, At(Unlimited).History));
-        var available = Capacity - (Capacity / MarginShare) - At(Unlimited).Firm;
+        var total = SumLimitedAccounts();
+        At(Unlimited).Freeable = Math.Max(0, Math.Min(FreeableBytes - total.Freeable, At(Unlimited).History));
+        var margin = Capacity / MarginShare;
+        var available = Capacity - margin - At(Unlimited).HeldAfterCompaction;
 
         // Limits that do not fit cannot be reserved. Each account then gets only what it uses.
-        var limitsFit = !isMemory && limited <= available - (Capacity / MarginShare);
-        (_spare, _free) = (available, available - firm);
+        var limitsFit = !isMemory && total.Limit <= available - margin;
+        _spare = available;
+        _free = available - total.HeldAfterCompaction;
         foreach (ref var account in _accounts.AsSpan(1))
         {
-            account.Limit = limitsFit ? account.Limit : account.Used;
+            if (!limitsFit)
+            {
+                account.Limit = account.Used;
+            }
+
             _spare -= account.Limit;
             _excess += Math.Max(0, account.Held - account.Limit);
-            _firmExcess += Math.Max(0, account.Firm - account.Limit);
+            _excessAfterCompaction += Math.Max(0, account.HeldAfterCompaction - account.Limit);
         }
 
-        (_spare, count) = (Math.Max(0, _spare), Math.Max(1, count));
-        (_guaranteed, _share) = (_spare / GuaranteedShare / count, _spare / 4 / count);
-        _pool = Math.Max(0, _spare - At(Unlimited).Freeable) / 2;
-        ShareBytes = Math.Max(_guaranteed, _pool / 2 / count);
+        _spare = Math.Max(0, _spare);
+        var count = Math.Max(1, total.Count);
+        _guaranteed = _spare / GuaranteedShare / count;
+        _shareAfterCompaction = _spare / PoolShare / EvenShare / count;
+        _pool = Math.Max(0, _spare - At(Unlimited).Freeable) / PoolShare;
+        _share = Math.Max(_guaranteed, _pool / EvenShare / count);
     }
 
     public Resource Resource { get; }
@@ -82,8 +102,6 @@ internal sealed class SpaceShares
 
     /// <summary>An upper bound on what an early compaction frees.</summary>
     public long FreeableBytes { get; }
-
-    private long ShareBytes { get; }
 
     public long HeldBy(int account) => At(account).Held;
 
@@ -99,19 +117,71 @@ internal sealed class SpaceShares
     /// <summary>
     /// How much an account may still grow. For <see cref="Unlimited"/>, this applies to users that have a policy.
     /// </summary>
-    public long FreeBytesOf(int account) => account == Unlimited
-        ? _spare - _firmExcess - (Capacity / MarginShare)
-        : Math.Min(_free, Allowed(At(account).Held - At(account).Limit, ShareBytes, _pool, _excess));
+    public long FreeBytesOf(int account)
+    {
+        if (account == Unlimited)
+        {
+            return _spare - _excessAfterCompaction - (Capacity / MarginShare);
+        }
+
+        var excess = At(account).Held - At(account).Limit;
+        return Math.Min(_free, AllowedGrowth(excess, _share, _pool, _excess));
+    }
 
     /// <summary>Like <see cref="FreeBytesOf"/>, but after a compaction, which must leave some space to spare.</summary>
-    public long ReachableBytesOf(int account) => account == Unlimited || FreeableBytes == 0
-        ? FreeBytesOf(account)
-        : Math.Min(_free, Allowed(At(account).Firm - At(account).Limit, _share / 8 * 7, _spare / 16 * 7, _firmExcess));
+    public long ReachableBytesOf(int account)
+    {
+        if (account == Unlimited || FreeableBytes == 0)
+        {
+            return FreeBytesOf(account);
+        }
 
-    private static long Allowed(long excess, long share, long pool, long allExcess) =>
-        Math.Max(share, pool - allExcess + Math.Max(0, excess)) - excess;
+        var excess = At(account).HeldAfterCompaction - At(account).Limit;
+        var share = WithoutSlack(_shareAfterCompaction);
+        var pool = WithoutSlack(_spare / PoolShare);
+        return Math.Min(_free, AllowedGrowth(excess, share, pool, _excessAfterCompaction));
+    }
+
+    private static (Resource Resource, long Capacity) ChooseResource(SpaceLimits limits, bool isMemory)
+    {
+        if (isMemory)
+        {
+            return (Resource.Memory, limits.MemoryBytes);
+        }
+
+        if (limits.DiskBytes < limits.QuotaBytes)
+        {
+            return (Resource.Disk, limits.DiskBytes);
+        }
+
+        return (Resource.Quota, limits.QuotaBytes);
+    }
+
+    // A compaction must leave an eighth free. Otherwise, a nearly full account would need one for every write.
+    private static long WithoutSlack(long bytes) => bytes / 8 * 7;
+
+    // An account may exceed its limit by its even share, or by what the others leave of the pool if that is more.
+    private static long AllowedGrowth(long excess, long share, long pool, long allExcess)
+    {
+        var leftByOthers = pool - allExcess + Math.Max(0, excess);
+        return Math.Max(share, leftByOthers) - excess;
+    }
 
     private ref Account At(int account) => ref _accounts[account + 1];
+
+    private Totals SumLimitedAccounts()
+    {
+        var total = default(Totals);
+        foreach (var account in _accounts.AsSpan(1))
+        {
+            total.Count += account.HasLimit ? 1 : 0;
+            total.Limit += account.Limit;
+            total.HeldAfterCompaction += account.HeldAfterCompaction;
+            total.Freeable += account.Freeable;
+        }
+
+        return total;
+    }
 
     // A prefix's counters include the prefixes inside it. So each policy moves its amounts from the enclosing account
     // to its own. Policies are in key order, which puts a prefix before those inside it.
@@ -121,28 +191,37 @@ internal sealed class SpaceShares
         var reach = FreeableBytes == 0 ? long.MinValue : root.CompactableUpTo;
         for (var at = 0; at < policies.Prefixes.Length; at++)
         {
-            var (policy, space) = (policies.Prefixes[at], root.Space[at]);
-            var (live, history) = CountsValues ? (space.Live, space.History) : (space.LiveKeys, space.HistoryKeys);
-            Move(policies.Parent(at), -1);
-            Move(at, 1);
+            var policy = policies.Prefixes[at];
+            var space = root.Space[at];
+            var live = CountsValues ? space.Live : space.LiveKeys;
+            var history = CountsValues ? space.History : space.HistoryKeys;
+            Move(policies.Parent(at), sign: -1);
+            Move(at, sign: 1);
 
             void Move(int innermost, int sign)
             {
                 var index = policies.NearestLimited(innermost);
                 ref var account = ref At(index);
-                account.Held += sign * (live + history + (isMemory || index == Unlimited ? 0 : space.LiveKeys));
+                var futureTombstones = isMemory || index == Unlimited ? 0 : space.LiveKeys;
+                account.Held += sign * (live + history + futureTombstones);
                 account.History += sign * history;
                 account.Used += sign * (isMemory ? live : root.Usage[at].Bytes);
                 account.Limit = Math.Max(0, account.Limit + (sign * policy.MaxBytes));
                 account.HasLimit = index != Unlimited;
                 var canCompact = account.HasLimit && root.Floors.Of(policies.Prefixes[index].Prefix) < reach;
-                account.Freeable += canCompact && policies.RetentionAt(innermost) == 0 ? sign * history : 0;
+                if (canCompact && policies.RetentionAt(innermost) == 0)
+                {
+                    account.Freeable += sign * history;
+                }
             }
         }
     }
 
     private record struct Account(bool HasLimit, long Limit, long Used, long Held, long History, long Freeable)
     {
-        public readonly long Firm => Held - Freeable;
+        public readonly long HeldAfterCompaction => Held - Freeable;
     }
+
+    // The sum of the limits is a double, because it may overflow a long.
+    private record struct Totals(int Count, double Limit, long HeldAfterCompaction, long Freeable);
 }
