@@ -34,7 +34,8 @@ internal sealed class AlarmController(GroupContext context, ILogger logger)
 
         foreach (var alarm in alarms.Alarms.Where(one => one.Kind == AlarmKind.Corrupt && alarms.ClearsItself(one)))
         {
-            if (new NodeId(alarm.MemberId) is var member && (!cluster.Has(member) || cluster.IsSound(member)))
+            var member = new NodeId(alarm.MemberId);
+            if (!cluster.Has(member) || cluster.IsSound(member))
             {
                 _pending.Add(proposals, new AlarmCommand(alarm, IsRaised: false, ClearsItself: true));
             }

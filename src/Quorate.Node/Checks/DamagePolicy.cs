@@ -24,25 +24,33 @@ internal sealed class DamagePolicy(GroupContext context, CoreView core, ValueRep
     public string? Check(ClusterVitals cluster)
     {
         var damage = repairer.FullCopyReason;
-        _dispensableRounds = damage is not null && cluster.IsSoundWithout(context.Self) ? _dispensableRounds + 1 : 0;
         if (damage is null)
         {
+            _dispensableRounds = 0;
             return null;
         }
 
+        _dispensableRounds = cluster.IsSoundWithout(context.Self) ? _dispensableRounds + 1 : 0;
         var voters = core.Config.Config.Voters.ToArray();
-        if (_dispensableRounds > RoundsPerRank * (1 + Math.Max(0, Array.IndexOf(voters, context.Self))))
+        var rank = 1 + Math.Max(0, Array.IndexOf(voters, context.Self));
+        if (_dispensableRounds > RoundsPerRank * rank)
         {
             return damage;
         }
 
         // A leader with missing values cannot send a snapshot, so it transfers leadership if a peer may need one.
-        if (_dispensableRounds == 0 && core.Leader == context.Self && context.Clock.Now >= _nextTransferTick
-            && cluster.All.Any(vitals => !cluster.IsSound(vitals.Member))
-            && Array.FindIndex(voters, voter => voter != context.Self && cluster.IsIntact(voter)) is >= 0 and var at)
+        var mayTransfer =
+            _dispensableRounds == 0 && core.Leader == context.Self && context.Clock.Now >= _nextTransferTick;
+        if (!mayTransfer || cluster.All.All(vitals => cluster.IsSound(vitals.Member)))
+        {
+            return null;
+        }
+
+        var successor = Array.FindIndex(voters, voter => voter != context.Self && cluster.IsIntact(voter));
+        if (successor >= 0)
         {
             _nextTransferTick = context.Clock.Now + (TransferElections * context.Options.ElectionTicks);
-            context.Inbox.Post(new NodeInput.TransferWanted(voters[at]));
+            context.Inbox.Post(new NodeInput.TransferWanted(voters[successor]));
         }
 
         return null;

@@ -67,7 +67,8 @@ internal sealed class DirectoryMonitor(DataDirectory directory, Wal wal, MemberO
     /// <summary>Records the WAL's last durable frame, unless the disk is full.</summary>
     public void SaveWalPosition()
     {
-        if (wal.WrittenFrame is var frame && frame == _savedFrame || HasLostFiles())
+        var frame = wal.WrittenFrame;
+        if (frame == _savedFrame || HasLostFiles())
         {
             return;
         }

@@ -28,10 +28,16 @@ internal sealed class DiskStallDetector(
     /// <param name="leader">The health report of the leader, if that is another member.</param>
     public void Tick(Vitals? leader)
     {
-        var (raft, log) = (status.Raft, readLog());
+        var raft = status.Raft;
+        var log = readLog();
         var isWaiting = log.IsPending && log.Syncs == _syncs && log.NoSpace == _wasFull;
         _wasFull = log.NoSpace;
-        (_syncs, _flowedAt) = (log.Syncs, isWaiting ? _flowedAt : context.Clock.Now);
+        _syncs = log.Syncs;
+        if (!isWaiting)
+        {
+            _flowedAt = context.Clock.Now;
+        }
+
         var waitingTicks = context.Clock.Now - _flowedAt;
         WaitingTicks = waitingTicks / (1 + (log.WritingBytes / BytesPerTimeout));
         IsBlocked = log.NoSpace || 2 * waitingTicks > context.Options.ElectionTicks;
@@ -39,8 +45,12 @@ internal sealed class DiskStallDetector(
         // If the leader's disk hangs too, as when members share a disk, there is no better member for clients.
         var isLeftBehind = leader is not (null or { Candidacy.IsYielding: true })
             && LogIndex.Max(leader.Applied.Index, raft.Commit) > raft.Persisted;
-        _stall = log.NoSpace || !IsBlocked || !isLeftBehind ? DiskStall.None
-            : WaitingTicks < context.Options.ElectionTicks ? DiskStall.Brief
-            : DiskStall.Lasting;
+        if (log.NoSpace || !IsBlocked || !isLeftBehind)
+        {
+            _stall = DiskStall.None;
+            return;
+        }
+
+        _stall = WaitingTicks < context.Options.ElectionTicks ? DiskStall.Brief : DiskStall.Lasting;
     }
 }

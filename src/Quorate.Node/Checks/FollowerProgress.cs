@@ -34,22 +34,41 @@ internal sealed class FollowerProgress(int silenceTicks)
         _lost += failures.Lost - _seen.Lost;
         if (follower.Match > _match || follower.Match >= leader.Last.Index)
         {
-            (_lost, _match, _movedAt) = (0, follower.Match, now);
+            _lost = 0;
+            _match = follower.Match;
+            _movedAt = now;
         }
 
-        _timeouts = now - _timedOutAt < RememberedSilences * silenceTicks ? _timeouts : 0;
+        if (now - _timedOutAt >= RememberedSilences * silenceTicks)
+        {
+            _timeouts = 0;
+        }
+
         if (failures.TimedOut > _seen.TimedOut)
         {
-            (_timeouts, _timedOutAt) = (_timeouts + 1, now);
+            _timeouts++;
+            _timedOutAt = now;
         }
 
         _seen = failures;
         var isBehind = _lag.Update(follower.Match, leader.Commit, now);
-        var (waited, timesOut) = (now - _movedAt, _timeouts >= FailuresMin);
-        return (_lost >= FailuresMin && waited >= silenceTicks) || (timesOut && waited >= 2 * silenceTicks)
-            ? StallCause.Link
-            : isBehind && !follower.IsLearner ? StallCause.Behind
-            : timesOut ? StallCause.Forwarding
-            : null;
+        var waitedTicks = now - _movedAt;
+        if (_lost >= FailuresMin && waitedTicks >= silenceTicks)
+        {
+            return StallCause.Link;
+        }
+
+        var keepsTimingOut = _timeouts >= FailuresMin;
+        if (keepsTimingOut && waitedTicks >= 2 * silenceTicks)
+        {
+            return StallCause.Link;
+        }
+
+        if (isBehind && !follower.IsLearner)
+        {
+            return StallCause.Behind;
+        }
+
+        return keepsTimingOut ? StallCause.Forwarding : null;
     }
 }

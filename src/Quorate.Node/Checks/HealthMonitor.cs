@@ -98,11 +98,12 @@ internal sealed class HealthMonitor(
     {
         Space.Tick();
         Stalls.Tick(Stalls.IsBlocked ? VitalsOf(core.Leader) : null);
-        Progress.Tick(Stalls.WaitingTicks, _vitalsOf ??= VitalsOf);
-        Preference.Tick(
-            isImpaired: Stalls.IsBlocked || _corruption is not null || repairer.MissingValues > 0
-                || repairer.FullCopyReason is not null,
-            isUnfit: Space.Disk.IsShort || Space.Memory.IsShort || Progress.IsDistrusted);
+        _vitalsOf ??= VitalsOf;
+        Progress.Tick(Stalls.WaitingTicks, _vitalsOf);
+        var isImpaired = Stalls.IsBlocked || _corruption is not null || repairer.MissingValues > 0
+            || repairer.FullCopyReason is not null;
+        var isUnfit = Space.Disk.IsShort || Space.Memory.IsShort || Progress.IsDistrusted;
+        Preference.Tick(isImpaired, isUnfit);
         RunRoundIfDue(proposals);
     }
 
@@ -131,7 +132,11 @@ internal sealed class HealthMonitor(
             return;
         }
 
-        _nextTick = isExtra ? _nextTick : now + _roundTicks;
+        if (!isExtra)
+        {
+            _nextTick = now + _roundTicks;
+        }
+
         (_extraTick, _wasShortOfSpace) = (long.MaxValue, Space.Disk.IsShort);
         var config = core.Config.Config;
         _heard.RemoveAll(known =>
@@ -159,7 +164,10 @@ internal sealed class HealthMonitor(
 
             // The proposal to raise NOSPACE can be rejected under a heavy write load, so check again soon.
             var lacksAlarm = cluster.LacksSpace && !view.Alarms.StopsPuts;
-            _extraTick = lacksAlarm ? now + context.Options.HeartbeatTicks : _extraTick;
+            if (lacksAlarm)
+            {
+                _extraTick = now + context.Options.HeartbeatTicks;
+            }
         }
         else if (_corruption is not null && !_isRepairAsked && Space.Disk.HasReserve && cluster.AllowsRepair(core.Last))
         {

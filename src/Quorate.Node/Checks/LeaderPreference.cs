@@ -104,23 +104,39 @@ internal sealed class LeaderPreference(
         TrackLeader();
         foreach (var peer in _peers)
         {
-            peer.StableSince = IsEligible(peer) ? peer.StableSince ?? Now : null;
+            if (IsEligible(peer))
+            {
+                peer.StableSince ??= Now;
+            }
+            else
+            {
+                peer.StableSince = null;
+            }
+        }
+
+        TransferIfDue();
+        var keepsUp = _applyLag.Measure(core.AppliedIndex, core.Commit, Now) < _electionTicks;
+        var isReady = context.Options.LeaderPriority > 0 && keepsUp && !isImpaired && !isUnfit && !_isStopping;
+        var isYielding = isImpaired || (_isStopping && Leads) || _target is not null;
+        _own = (isReady, isYielding);
+    }
+
+    private void TransferIfDue()
+    {
+        if (!Leads || core.TransferTarget != NodeId.None || core.IsChanging || _isStopping || _hold.IsActive)
+        {
+            return;
         }
 
         // Wait for a better candidate that will be due soon, instead of transferring twice.
-        if (Leads && core.TransferTarget == NodeId.None && !core.IsChanging && !_isStopping
-            && !_hold.IsActive && FindBest(context.Options.LeaderPriority, Now + Ticks(StableElections)) is { } best
-            && DueAt(best) <= Now)
+        var best = FindBest(context.Options.LeaderPriority, Now + Ticks(StableElections));
+        if (best is not null && DueAt(best) <= Now)
         {
-            (_target, best.StableSince) = (best, null);
+            _target = best;
+            best.StableSince = null;
             logger.PrefersLeader(context.Facts.NameOf(best.Id), best.Priority, context.Options.LeaderPriority);
             context.Inbox.Post(new NodeInput.TransferWanted(best.Id));
         }
-
-        var keepsUp = _applyLag.Measure(core.AppliedIndex, core.Commit, Now) < _electionTicks;
-        _own = (
-            IsReady: context.Options.LeaderPriority > 0 && keepsUp && !isImpaired && !isUnfit && !_isStopping,
-            IsYielding: isImpaired || (_isStopping && Leads) || _target is not null);
     }
 
     // Every member counts the failures of every other, because any of them may be the next leader.
@@ -167,6 +183,7 @@ internal sealed class LeaderPreference(
             if (follower.Id == peer.Id)
             {
                 // A transfer blocks writes until its target has the whole log, and fails after an election timeout.
+                // So the target must lag by less than three quarters of that time.
                 var lagTicks = peer.Lag.Measure(follower.Match, core.Commit, Now);
                 isCaughtUp = responds && 4 * lagTicks < Ticks(3);
             }

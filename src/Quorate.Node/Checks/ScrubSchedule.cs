@@ -28,7 +28,15 @@ internal sealed class ScrubSchedule(MemberOptions options, MemberTime time, UInt
 
     private long ShiftMs => (long)(clusterId % (ulong)_periodMs);
 
-    private long ShiftedNowMs => (time.WallMs is > 0 and var wallMs ? wallMs : time.NowMs) + ShiftMs;
+    private long ShiftedNowMs
+    {
+        get
+        {
+            var wallMs = time.WallMs;
+            var nowMs = wallMs > 0 ? wallMs : time.NowMs;
+            return nowMs + ShiftMs;
+        }
+    }
 
     /// <summary>The period that contains a Unix time.</summary>
     public long PeriodOf(long unixSeconds) => ((unixSeconds * 1000) + ShiftMs) / _periodMs;

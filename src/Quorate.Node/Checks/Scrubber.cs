@@ -180,7 +180,11 @@ internal sealed class Scrubber : IDisposable
             }
 
             _hasFoundChange = run.FoundChange;
-            _audit = run.IsComplete ? run : _audit;
+            if (run.IsComplete)
+            {
+                _audit = run;
+            }
+
             next = run.IsComplete ? last + 1 : run.Next;
         }
 
@@ -211,7 +215,11 @@ internal sealed class Scrubber : IDisposable
                 yield return pause;
             }
 
-            done = isDue ? _schedule.Period : done;
+            if (isDue)
+            {
+                done = _schedule.Period;
+            }
+
             yield return FileRestFactor * Math.Max(RestTicks, _clock.Now - begun);
         }
     }

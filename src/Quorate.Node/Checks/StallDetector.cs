@@ -60,9 +60,9 @@ internal sealed class StallDetector(
     /// <summary>Records a peer's health report.</summary>
     public void OnVitals(Vitals vitals)
     {
-        if (vitals.Member == core.Leader)
+        if (vitals.Member == core.Leader && HasLeaderFailed(vitals.Stalls))
         {
-            CountFailedLeader(vitals.Stalls);
+            CountFailedLeader();
         }
     }
 
@@ -84,9 +84,7 @@ internal sealed class StallDetector(
         var raft = status.Raft;
         var leads = core.Leader == context.Self && raft.Role == RaftRole.Leader;
         var isDiskStalled = diskTicks >= PatienceTicks(_silenceTicks);
-        var own = leads
-            ? CheckCluster(raft, isDiskStalled, vitalsOf)
-            : new StallReport(isDiskStalled ? [new(context.Self, StallCause.Disk)] : [], BlocksQuorum: false);
+        var own = leads ? CheckCluster(raft, isDiskStalled, vitalsOf) : CheckSelf(isDiskStalled);
         if (!leads || own is { BlocksQuorum: true, IsSlow: false })
         {
             // The delay that a stalled member causes must not be blamed on another once it has recovered.
@@ -101,13 +99,35 @@ internal sealed class StallDetector(
 
         var leader = leads ? null : vitalsOf(core.Leader);
         _current = leader?.Stalls ?? _own;
-        _isCutOff = leader is { Stalls.BlocksQuorum: false } && leader.Stalls.CauseOf(context.Self) == StallCause.Link
-            && leader.Applied.Index > raft.Last.Index;
-        if (leads && CountFailedLeader(_own) && HasWaitedForBackoff() && CanOthersLead(raft))
+        _isCutOff = ContinuesWithoutSelf(leader, raft);
+        if (leads)
         {
-            (MustStepDown, _distrustedUntil) = (true, Now + ((long)DistrustElections * _electionTicks));
+            StepDownIfFailed(raft);
         }
     }
+
+    private bool ContinuesWithoutSelf(Vitals? leader, RaftStatus raft) =>
+        leader is { Stalls.BlocksQuorum: false }
+        && leader.Stalls.CauseOf(context.Self) == StallCause.Link
+        && leader.Applied.Index > raft.Last.Index;
+
+    private void StepDownIfFailed(RaftStatus raft)
+    {
+        if (!HasLeaderFailed(_own))
+        {
+            return;
+        }
+
+        CountFailedLeader();
+        if (HasWaitedForBackoff() && CanOthersLead(raft))
+        {
+            MustStepDown = true;
+            _distrustedUntil = Now + ((long)DistrustElections * _electionTicks);
+        }
+    }
+
+    private StallReport CheckSelf(bool isDiskStalled) =>
+        new(isDiskStalled ? [new(context.Self, StallCause.Disk)] : [], BlocksQuorum: false);
 
     private StallReport CheckCluster(RaftStatus raft, bool isDiskStalled, Func<NodeId, Vitals?> vitalsOf)
     {
@@ -139,7 +159,8 @@ internal sealed class StallDetector(
         var progress = _followers.Find(known => known.Id == follower.Id).Progress;
         if (progress is null)
         {
-            _followers.Add((follower.Id, raft.HardState.Term, progress = new FollowerProgress(_silenceTicks)));
+            progress = new FollowerProgress(_silenceTicks);
+            _followers.Add((follower.Id, raft.HardState.Term, progress));
         }
         else if (Responds(follower))
         {
@@ -155,27 +176,51 @@ internal sealed class StallDetector(
 
     private bool Responds(RaftStatus raft, NodeId id) => raft.Followers.Any(one => one.Id == id && Responds(one));
 
-    // Returns whether stalled links separate the leader from a quorum. Every member counts the terms in which that has
-    // happened, because any of them may be the next leader.
-    private bool CountFailedLeader(StallReport report)
+    // Whether stalled links separate the leader from a quorum.
+    private bool HasLeaderFailed(StallReport report)
     {
         var canCommit = !report.BlocksQuorum || report.IsSlow;
-        if (!report.Members.Any(member => HasBadLink(member.Id))
-            || (canCommit && ClusterVitals.IsQuorum(core.Config.Config, id => !HasBadLink(id))))
+        if (!report.Members.Any(member => HasBadLink(member.Id)))
         {
             return false;
         }
 
-        var (count, term, since, seenAt) = _failedLeaders;
-        count = Now - seenAt < (long)ForgetElections * _electionTicks ? count : 0;
-        _failedLeaders = count > 0 && term == core.Term ? (count, term, since, Now) : (count + 1, core.Term, Now, Now);
-        return true;
+        return !canCommit || !ClusterVitals.IsQuorum(core.Config.Config, id => !HasBadLink(id));
 
         bool HasBadLink(NodeId id) => report.CauseOf(id) is StallCause.Link or StallCause.Forwarding;
     }
 
-    private bool HasWaitedForBackoff() => _failedLeaders.Count < 2 || Now - _failedLeaders.Since
-        >= ((long)BackoffElections * _electionTicks) << Math.Min(_failedLeaders.Count - 2, DoublingsMax);
+    // Every member counts the terms whose leader has failed, because any of them may be the next leader.
+    private void CountFailedLeader()
+    {
+        if (Now - _failedLeaders.SeenAt >= (long)ForgetElections * _electionTicks)
+        {
+            _failedLeaders.Count = 0;
+        }
+
+        var isCounted = _failedLeaders.Count > 0 && _failedLeaders.Term == core.Term;
+        if (!isCounted)
+        {
+            _failedLeaders.Count++;
+            _failedLeaders.Term = core.Term;
+            _failedLeaders.Since = Now;
+        }
+
+        _failedLeaders.SeenAt = Now;
+    }
+
+    // The first failed leader steps down at once, the second waits, and each further one waits twice as long.
+    private bool HasWaitedForBackoff()
+    {
+        if (_failedLeaders.Count < 2)
+        {
+            return true;
+        }
+
+        var doublings = Math.Min(_failedLeaders.Count - 2, DoublingsMax);
+        var backoffTicks = ((long)BackoffElections * _electionTicks) << doublings;
+        return Now - _failedLeaders.Since >= backoffTicks;
+    }
 
     // If the others are no quorum by themselves, stepping down would only stop the reads too.
     private bool CanOthersLead(RaftStatus raft) =>

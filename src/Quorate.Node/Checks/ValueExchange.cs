@@ -92,9 +92,13 @@ internal sealed class ValueExchange(StateInUse state, LogRanges log, GroupLink l
         using var versions = new VersionCursor(view, id.Revision, isScan: false);
         try
         {
-            return versions.MoveTo(id) ? new ValueCopy(CopyStatus.Intact, versions.Read().ToArray())
-                : id.Revision <= view.CompactRevision.Value ? new ValueCopy(CopyStatus.Compacted, [])
-                : new ValueCopy(CopyStatus.Unknown, []);
+            if (versions.MoveTo(id))
+            {
+                return new ValueCopy(CopyStatus.Intact, versions.Read().ToArray());
+            }
+
+            var isCompacted = id.Revision <= view.CompactRevision.Value;
+            return new ValueCopy(isCompacted ? CopyStatus.Compacted : CopyStatus.Unknown, []);
         }
         catch (StorageException)
         {

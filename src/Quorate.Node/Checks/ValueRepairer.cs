@@ -164,7 +164,8 @@ internal sealed class ValueRepairer(
         if (file.NeedsScan && mayScan)
         {
             file.BeginScan();
-            for (var next = (Revision: 0L, Row: 0L); Scan(file.Id, ref next);)
+            var next = (Revision: 0L, Row: 0L);
+            while (Scan(file.Id, ref next))
             {
                 yield return true;
             }
@@ -178,7 +179,8 @@ internal sealed class ValueRepairer(
             yield return hasWorked;
         }
 
-        if (missing.Count(static value => value.Copy is not null) is > 0 and var recovered)
+        var recovered = missing.Count(static value => value.Copy is not null);
+        if (recovered > 0)
         {
             logger.ValuesRecovered(recovered, file.Path);
         }
@@ -259,7 +261,11 @@ internal sealed class ValueRepairer(
         var isSent = ids.Length > 0 && exchange.Request(peer, ids);
         while (isSent && exchange.Response is null && context.Clock.Now < deadline && link.IsUp(peer))
         {
-            deadline = link.IsReceivingFrom(peer) ? Math.Min(context.Clock.Now + timeout, latest) : deadline;
+            if (link.IsReceivingFrom(peer))
+            {
+                deadline = Math.Min(context.Clock.Now + timeout, latest);
+            }
+
             yield return false;
         }
 
@@ -267,7 +273,10 @@ internal sealed class ValueRepairer(
         for (var i = 0; i < searches.Length; i++)
         {
             searches[i].OnCopy(copies?[i] ?? new ValueCopy(CopyStatus.Unknown, []), isLocal: false);
-            _lastSource = searches[i].Value.IsMissing ? _lastSource : peer;
+            if (!searches[i].Value.IsMissing)
+            {
+                _lastSource = peer;
+            }
         }
     }
 
