@@ -148,11 +148,25 @@ public sealed partial class Member : IDisposable
     }
 
     /// <inheritdoc cref="IHostedMember.IsAboutToStamp"/>
-    internal bool IsAboutToStamp => FeatureLevel < Stamp.FirstLevel && _group.Status.Raft is var raft
-        && raft.Leader != NodeId.None && _process.AllowedLevel >= Stamp.FirstLevel
-        && Array.TrueForAll<NodeId>(
-            [.. raft.Config.Voters, .. raft.Config.OutgoingVoters, .. raft.Config.Learners],
-            id => id == raft.Self || _process.Hub.AllowedLevelOf(id) >= Stamp.FirstLevel);
+    internal bool IsAboutToStamp
+    {
+        get
+        {
+            if (FeatureLevel >= Stamp.FirstLevel)
+            {
+                return false;
+            }
+
+            var raft = _group.Status.Raft;
+            if (raft.Leader == NodeId.None || _process.AllowedLevel < Stamp.FirstLevel)
+            {
+                return false;
+            }
+
+            NodeId[] ids = [.. raft.Config.Voters, .. raft.Config.OutgoingVoters, .. raft.Config.Learners];
+            return Array.TrueForAll(ids, id => id == raft.Self || _process.Hub.AllowedLevelOf(id) >= Stamp.FirstLevel);
+        }
+    }
 
     /// <summary>Recovers the data directory and creates a member. It contacts no peer until its loops run.</summary>
     /// <exception cref="MemberStartException">The settings do not fit the directory.</exception>
@@ -248,7 +262,11 @@ public sealed partial class Member : IDisposable
         var raft = Raft;
         using var view = OpenView();
         var sinceLeader = raft.TicksSinceLeader;
-        sinceLeader += sinceLeader < 0 || raft.Role == RaftRole.Leader ? 0 : _ticker?.Undelivered ?? 0;
+        if (sinceLeader >= 0 && raft.Role != RaftRole.Leader)
+        {
+            sinceLeader += _ticker?.Undelivered ?? 0;
+        }
+
         return new MemberStatus
         {
             Raft = raft,

@@ -28,9 +28,7 @@ internal sealed class MemberProcess : IDisposable
         Options = options;
         Seams = seams;
         Notes = notes;
-        QuotaBytes = !options.HasDefaultQuota ? options.QuotaBytes
-            : options.InMemory ? DefaultQuota.InMemory(seams.MemoryLimitBytes)
-            : DefaultQuota.OnDisk(seams.MeasureDisk?.Invoke()?.TotalBytes);
+        QuotaBytes = ComputeQuotaBytes(options, seams);
         Identity = IdentityOf(directory, seams.Random);
         Recovered = directory.Recovery;
         Logger = seams.Loggers.CreateLogger("Quorate.Node");
@@ -165,4 +163,19 @@ internal sealed class MemberProcess : IDisposable
         PatienceTicks = 10 * Options.ElectionTicks,
         FarewellTicks = 10 * Options.ElectionTicks,
     };
+
+    private static long? ComputeQuotaBytes(MemberOptions options, MemberSeams seams)
+    {
+        if (!options.HasDefaultQuota)
+        {
+            return options.QuotaBytes;
+        }
+
+        if (options.InMemory)
+        {
+            return DefaultQuota.InMemory(seams.MemoryLimitBytes);
+        }
+
+        return DefaultQuota.OnDisk(seams.MeasureDisk?.Invoke()?.TotalBytes);
+    }
 }

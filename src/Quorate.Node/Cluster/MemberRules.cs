@@ -32,10 +32,21 @@ internal static class MemberRules
     /// <summary>Validates the peer URLs of one member.</summary>
     /// <param name="urls">The URLs.</param>
     /// <param name="isAlone">The member starts a cluster of one, so it may have a wildcard address or port 0.</param>
-    public static string? FindUrlsFault(IReadOnlyList<string> urls, bool isAlone = false) =>
-        urls.Count is 0 or > UrlsMax ? $"a member must have 1 to {UrlsMax} peer URLs"
-        : urls.Select(url => FindUrlFault(url, isAlone)).FirstOrDefault(static fault => fault is not null)
-            ?? (urls.Distinct(StringComparer.Ordinal).Count() < urls.Count ? "a peer URL is listed twice" : null);
+    public static string? FindUrlsFault(IReadOnlyList<string> urls, bool isAlone = false)
+    {
+        if (urls.Count is 0 or > UrlsMax)
+        {
+            return $"a member must have 1 to {UrlsMax} peer URLs";
+        }
+
+        var urlFault = urls.Select(url => FindUrlFault(url, isAlone)).FirstOrDefault(static fault => fault is not null);
+        if (urlFault is not null)
+        {
+            return urlFault;
+        }
+
+        return urls.Distinct(StringComparer.Ordinal).Count() < urls.Count ? "a peer URL is listed twice" : null;
+    }
 
     /// <summary>
     /// Whether new URLs would add a plaintext address for a member that has a TLS URL. Only an explicit

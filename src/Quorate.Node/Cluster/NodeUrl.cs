@@ -43,16 +43,27 @@ internal readonly record struct NodeUrl(string Host, int Port)
     public string Authority => SocketPath ?? $"{InBrackets(Host ?? "")}:{Port}";
 
     /// <summary>Whether the host stands for every address of a machine.</summary>
-    public bool IsWildcard => !IsUnix && IPAddress.TryParse(Host, out var address)
-        && (address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address) is var plain
-        && (plain.Equals(IPAddress.Any) || plain.Equals(IPAddress.IPv6Any));
+    public bool IsWildcard
+    {
+        get
+        {
+            if (IsUnix || !IPAddress.TryParse(Host, out var address))
+            {
+                return false;
+            }
+
+            var plain = address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address;
+            return plain.Equals(IPAddress.Any) || plain.Equals(IPAddress.IPv6Any);
+        }
+    }
 
     /// <summary>Parses a URL, which must name its port.</summary>
     /// <returns>Null, or what is wrong, as the rest of a sentence that begins with the URL.</returns>
     public static string? Parse(string text, out NodeUrl url)
     {
         url = default;
-        if (SchemeOf(text) is ("unix" or "unixs") and var scheme)
+        var scheme = SchemeOf(text);
+        if (scheme is "unix" or "unixs")
         {
             return ParseSocket(WithoutScheme(text.Trim()), isTls: scheme == "unixs", out url);
         }
@@ -95,8 +106,16 @@ internal readonly record struct NodeUrl(string Host, int Port)
         && TryParse(text, out var url) && url.IsWildcard;
 
     /// <summary>Replaces a wildcard host, by default with loopback. Other URLs keep their exact text.</summary>
-    public static string ReplaceWildcard(string text, string? host = null) =>
-        TryParse(text, out var url) && url.IsWildcard ? $"{url with { Host = host ?? "127.0.0.1" }}" : text;
+    public static string ReplaceWildcard(string text, string? host = null)
+    {
+        if (!TryParse(text, out var url) || !url.IsWildcard)
+        {
+            return text;
+        }
+
+        var replaced = url with { Host = host ?? "127.0.0.1" };
+        return $"{replaced}";
+    }
 
     /// <summary>Whether a URL has a TLS scheme, even if the rest of it is invalid.</summary>
     public static bool UsesTls(string text) => SchemeOf(text) is "https" or "unixs";

@@ -51,11 +51,14 @@ public sealed class Roster
     public static Roster Of(ClusterConfig config)
     {
         ArgumentNullException.ThrowIfNull(config);
-        return TryRead(config.Attachment.Span, out var roster)
-            ? new Roster(
-                roster.Members.Where(member => member.IsAnnounced || config.Contains(member.Id)),
-                roster.Removed.Where(id => !config.Contains(id)))
-            : Empty;
+        if (!TryRead(config.Attachment.Span, out var roster))
+        {
+            return Empty;
+        }
+
+        return new Roster(
+            roster.Members.Where(member => member.IsAnnounced || config.Contains(member.Id)),
+            roster.Removed.Where(id => !config.Contains(id)));
     }
 
     /// <summary>A member by its id, or null.</summary>

@@ -38,11 +38,20 @@ internal sealed class LogRanges(LogStore store)
     /// </summary>
     public CommittedEntry[] ReadAfter(AppliedId applied, int bytesMax)
     {
-        var (index, last, records) = (new LogIndex(applied.Index), store.Last.Index, new List<ReadOnlyMemory<byte>>());
-        return last > index && store.TryGetTerm(index, out var term) && term.Value == applied.Term
-            && store.TryRead(new EntryRange(index.Next, last), bytesMax, records)
-            ? [.. records.Select(CommittedEntries.Of)]
-            : [];
+        var index = new LogIndex(applied.Index);
+        var last = store.Last.Index;
+        var records = new List<ReadOnlyMemory<byte>>();
+        if (last <= index || !store.TryGetTerm(index, out var term) || term.Value != applied.Term)
+        {
+            return [];
+        }
+
+        if (!store.TryRead(new EntryRange(index.Next, last), bytesMax, records))
+        {
+            return [];
+        }
+
+        return [.. records.Select(CommittedEntries.Of)];
     }
 
     /// <summary>Reads the first entries of a range. Returns false if they are no longer in the log.</summary>

@@ -214,10 +214,14 @@ public sealed partial class NodeHost
             var (member, ends) = Current();
             using var either = CancellationTokenSource.CreateLinkedTokenSource(ends, cancellationToken);
             var left = timeout - _time.GetElapsedTime(startedAt);
+            if (left < TimeSpan.Zero)
+            {
+                left = TimeSpan.Zero;
+            }
+
             try
             {
-                return await member.WaitForAsync(
-                    holds, left > TimeSpan.Zero ? left : TimeSpan.Zero, _time, either.Token);
+                return await member.WaitForAsync(holds, left, _time, either.Token);
             }
             catch (OperationCanceledException) when (ends.IsCancellationRequested)
             {
@@ -232,7 +236,7 @@ public sealed partial class NodeHost
                 }
 
                 // A new member instance is replacing this one. Wait for it to start, then check its status instead.
-                await Task.Delay(left > TimeSpan.Zero ? left : TimeSpan.Zero, _time, either.Token).ConfigureAwait(
+                await Task.Delay(left, _time, either.Token).ConfigureAwait(
                     ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
                 cancellationToken.ThrowIfCancellationRequested();
                 if (!ends.IsCancellationRequested)
@@ -270,15 +274,25 @@ public sealed partial class NodeHost
         return waiter.Task;
     }
 
-    private static Member Restored(Member member) =>
-        member.Corruption is not null ? throw new MemberRestartingException(
-            "this node's state is corrupt, and it rejects requests until it is repaired; use another member")
-        : member.IsRestored ? member
-        : throw new MemberRestartingException(
-            "this node has just started and is still applying committed entries; try again")
+    private static Member Restored(Member member)
+    {
+        if (member.Corruption is not null)
         {
-            IsStarting = true,
-        };
+            throw new MemberRestartingException(
+                "this node's state is corrupt, and it rejects requests until it is repaired; use another member");
+        }
+
+        if (!member.IsRestored)
+        {
+            throw new MemberRestartingException(
+                "this node has just started and is still applying committed entries; try again")
+            {
+                IsStarting = true,
+            };
+        }
+
+        return member;
+    }
 
     // Called when the member instance has been replaced. Wakes the callers that are waiting for a status change, so
     // that they check the new instance.

@@ -317,7 +317,11 @@ public sealed partial class NodeHost : IHostedMember, IDisposable
         lock (_gate)
         {
             var step = _isStopping || _hasFailed ? null : _pending;
-            _pending = step is null ? _pending : null;
+            if (step is not null)
+            {
+                _pending = null;
+            }
+
             return step;
         }
     }

@@ -15,10 +15,16 @@ internal sealed class LeaseCheckpointer(LeaseClock clock, MemberTime time) : IPr
     private volatile bool _isInFlight;
 
     /// <summary>The time until the next checkpoint is due.</summary>
-    public long MsUntilDue(StoreRoot state) =>
-        state.Tables.Leases.Leases.Count == 0 || state.FeatureLevel < state.Tables.LeaseCheckpoints.Level
-            ? long.MaxValue
-            : _proposedMs + (state.Tables.Leases != _marked ? LeaseClock.MarkMs : LeaseClock.CheckpointMs) - time.NowMs;
+    public long MsUntilDue(StoreRoot state)
+    {
+        if (state.Tables.Leases.Leases.Count == 0 || state.FeatureLevel < state.Tables.LeaseCheckpoints.Level)
+        {
+            return long.MaxValue;
+        }
+
+        var intervalMs = state.Tables.Leases != _marked ? LeaseClock.MarkMs : LeaseClock.CheckpointMs;
+        return _proposedMs + intervalMs - time.NowMs;
+    }
 
     /// <summary>The command to propose now, or null.</summary>
     /// <param name="state">The state of a leader that has applied an entry of its own term.</param>
@@ -46,7 +52,11 @@ internal sealed class LeaseCheckpointer(LeaseClock clock, MemberTime time) : IPr
     /// <inheritdoc/>
     public void Completed(in ProposeOutcome outcome)
     {
-        _marked = outcome.IsDone ? _marked : null;
+        if (!outcome.IsDone)
+        {
+            _marked = null;
+        }
+
         _isInFlight = false;
     }
 }

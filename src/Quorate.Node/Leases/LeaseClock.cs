@@ -41,7 +41,10 @@ internal sealed class LeaseClock(MemberTime time, MemberOptions options)
     public void Advance(StoreRoot state, RaftStatus raft)
     {
         var realMs = time.NowMs;
-        _progress = state.Applied.Index == _progress.Index ? _progress : (state.Applied.Index, realMs);
+        if (state.Applied.Index != _progress.Index)
+        {
+            _progress = (state.Applied.Index, realMs);
+        }
 
         // While leases exist, periodic lease checkpoint entries keep the applied index advancing. If the index stops
         // advancing, renewals cannot commit either (stalled or full disks, or no quorum), so the clock must pause.

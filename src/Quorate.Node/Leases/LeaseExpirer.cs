@@ -21,6 +21,9 @@ internal sealed class LeaseExpirer(LeaseClock clock) : IProposalWaiter
     private const int RetryMs = 250;
     private const int SpareEntries = 1024;
 
+    // An outage restarts the leases whose TTL it exceeds, and no TTL is shorter than a second.
+    private const int OutageMsMin = 1000;
+
     private readonly ConcurrentQueue<long> _granted = new();
     private PriorityQueue<long, long> _queue = new();
     private (LeaseTable Leases, int Next, long OutageMs) _scan = (LeaseTable.Empty, 0, 0);
@@ -31,9 +34,18 @@ internal sealed class LeaseExpirer(LeaseClock clock) : IProposalWaiter
     public bool IsActive => Volatile.Read(ref _term) != 0;
 
     /// <summary>The time from the last tick until a lease must be checked.</summary>
-    public long MsUntilDue => _scan.Next > 0 || !_granted.IsEmpty ? 0
-        : _queue.TryPeek(out _, out var dueMs) ? dueMs - clock.NowMs
-        : long.MaxValue;
+    public long MsUntilDue
+    {
+        get
+        {
+            if (_scan.Next > 0 || !_granted.IsEmpty)
+            {
+                return 0;
+            }
+
+            return _queue.TryPeek(out _, out var dueMs) ? dueMs - clock.NowMs : long.MaxValue;
+        }
+    }
 
     /// <summary>Queues a new lease for expiry. Call it once the grant is visible in the state. Thread-safe.</summary>
     public void OnGranted(long id)
@@ -71,7 +83,7 @@ internal sealed class LeaseExpirer(LeaseClock clock) : IProposalWaiter
         // Rebuild the expiry queue in a new term, after a cluster outage, or when most queued leases have been revoked.
         // A revoked lease would otherwise stay queued until its expiry time.
         var outageMs = clock.IsRunning ? clock.TakeOutageMs(checkpoints) : 0;
-        if (isNewTerm || outageMs >= 1000 || _queue.Count > (2 * leases.Leases.Count) + SpareEntries)
+        if (isNewTerm || outageMs >= OutageMsMin || _queue.Count > (2 * leases.Leases.Count) + SpareEntries)
         {
             BeginScan(leases, outageMs);
         }

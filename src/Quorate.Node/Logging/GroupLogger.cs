@@ -126,7 +126,8 @@ internal sealed class GroupLogger(ILogger logger, NodeMetrics metrics, IReadOnly
     public void Applied(List<ReadOnlyMemory<byte>> records, in ApplyTimes times, TimeSpan slow)
     {
         metrics.Applied(records.Count, times);
-        if (metrics.Between(times.Began, times.Ended) is var took && took > slow)
+        var took = metrics.Between(times.Began, times.Ended);
+        if (took > slow)
         {
             metrics.AppliedSlowly();
             logger.SlowApply(

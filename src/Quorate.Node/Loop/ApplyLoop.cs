@@ -97,8 +97,13 @@ internal sealed class ApplyLoop : IApplySink, IDisposable
         {
             lock (_gate)
             {
-                return _installer is not null || _compacting || _checkpoints.HasWork
-                    || ((_state.IsStuck ? _isRetryDue : _queue.Count > 0) && !_checkpoints.IsThrottling);
+                if (_installer is not null || _compacting || _checkpoints.HasWork)
+                {
+                    return true;
+                }
+
+                var hasWorkToApply = _state.IsStuck ? _isRetryDue : _queue.Count > 0;
+                return hasWorkToApply && !_checkpoints.IsThrottling;
             }
         }
     }
@@ -171,8 +176,12 @@ internal sealed class ApplyLoop : IApplySink, IDisposable
         ApplyWork work;
         lock (_gate)
         {
-            if (_installer is not null || _compacting || _state.IsStuck || _checkpoints.IsThrottling
-                || !_queue.TryPeek(out work) || !work.IsBrief)
+            if (_installer is not null || _compacting || _state.IsStuck || _checkpoints.IsThrottling)
+            {
+                return false;
+            }
+
+            if (!_queue.TryPeek(out work) || !work.IsBrief)
             {
                 return false;
             }
@@ -259,7 +268,11 @@ internal sealed class ApplyLoop : IApplySink, IDisposable
             }
 
             // If a snapshot is queued, skip the stalled batch, because the snapshot includes its entries.
-            _passedOver = _queue.Any(static later => later.Snapshot is not null) ? _stalled.Range.Last : _passedOver;
+            if (_queue.Any(static later => later.Snapshot is not null))
+            {
+                _passedOver = _stalled.Range.Last;
+            }
+
             _isRetryDue = false;
             return true;
         }
@@ -271,7 +284,10 @@ internal sealed class ApplyLoop : IApplySink, IDisposable
         if (_compacting)
         {
             _compacting = _state.Machine.CompactStep(_context.Options.CompactStepBytes);
-            _uncompactedBytes = _compacting ? _uncompactedBytes : 0;
+            if (!_compacting)
+            {
+                _uncompactedBytes = 0;
+            }
         }
 
         return worked;
@@ -313,7 +329,10 @@ internal sealed class ApplyLoop : IApplySink, IDisposable
 
         Leases.OnApplied(_state.Machine.LeaseChanges);
         _compacting = _state.Machine.CanCompact();
-        _uncompactedBytes = _compacting ? _uncompactedBytes : 0;
+        if (!_compacting)
+        {
+            _uncompactedBytes = 0;
+        }
 
         // Record the batch's timings before completing its proposals, because their waiters then look the timings up.
         var times = new ApplyTimes(range, batch.QueuedAt, began, _context.Metrics.Now);

@@ -139,7 +139,11 @@ internal sealed partial class NodeLoop
         var upTo = LogIndex.Max(usual, LogIndex.Min(_log.Log.Store.DamagedUpTo, last));
         var purged = LogIndex.Min(_log.Log.Store.ErasingUpTo, last);
         upTo = LogIndex.Max(upTo, _core.SpareCatchingUp(purged, Math.Max(options.SnapshotLogBytes, taken.Bytes)));
-        upTo = taken.Pressure == DiskPressure.None ? upTo : LogIndex.Max(upTo, KeepFewUpTo(last, taken.Pressure));
+        if (taken.Pressure != DiskPressure.None)
+        {
+            upTo = LogIndex.Max(upTo, KeepFewUpTo(last, taken.Pressure));
+        }
+
         _core.TrimPrefix(upTo, taken.Metadata);
         _log.TrimPrefix(upTo);
     }
@@ -149,9 +153,15 @@ internal sealed partial class NodeLoop
     // by count as well as size, because even a tiny entry may take a whole WAL block.
     private LogIndex KeepFewUpTo(LogIndex last, DiskPressure pressure)
     {
-        var bytes = _context.Options.SegmentBytes / 4;
-        var upTo = pressure == DiskPressure.Full ? last : _core.SpareCatchingUp(
-            KeepSomeUpTo(last, bytes / FrameHeader.BlockMax, bytes), _context.Options.SnapshotLogBytes, bytes);
+        var upTo = last;
+        if (pressure != DiskPressure.Full)
+        {
+            var bytesMax = _context.Options.SegmentBytes / 4;
+            var entriesMax = bytesMax / FrameHeader.BlockMax;
+            upTo = KeepSomeUpTo(last, entriesMax, bytesMax);
+            upTo = _core.SpareCatchingUp(upTo, _context.Options.SnapshotLogBytes, bytesMax);
+        }
+
         return LogIndex.Min(upTo, _log.Log.Store.LastBeforeNewestSegment);
     }
 

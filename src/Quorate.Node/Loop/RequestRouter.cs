@@ -128,15 +128,15 @@ internal sealed class RequestRouter
             return false;
         }
 
-        var rejected = _membership.WhyNoReads
-            ?? (_waiters.Reads.TryBegin(asked, out question) ? null : RefusalReason.Overloaded);
-        if (rejected is { } why)
+        var rejection = _membership.WhyNoReads;
+        if (rejection is null && _waiters.Reads.TryBegin(asked, out question))
         {
-            RejectReads(asked, why);
-            asked.Clear();
+            return true;
         }
 
-        return rejected is null;
+        RejectReads(asked, rejection ?? RefusalReason.Overloaded);
+        asked.Clear();
+        return false;
     }
 
     /// <summary>Expires requests, and checks for lost forwarded proposals and a full disk.</summary>

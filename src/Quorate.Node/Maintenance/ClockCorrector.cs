@@ -26,8 +26,17 @@ internal sealed class ClockCorrector(int settleTicks) : IProposalWaiter
     public CorrectClockCommand? Next(StoreRoot state, long nowMs, bool mayPropose, bool isSoleVoter)
     {
         var stepMs = nowMs - _steady.ToMs;
-        _passed = stepMs < -ClockTable.ToleranceMs ? _steady : _passed;
-        _steady = (Math.Abs(stepMs) > ClockTable.ToleranceMs ? nowMs : _steady.FromMs, nowMs);
+        if (stepMs < -ClockTable.ToleranceMs)
+        {
+            _passed = _steady;
+        }
+
+        if (Math.Abs(stepMs) > ClockTable.ToleranceMs)
+        {
+            _steady.FromMs = nowMs;
+        }
+
+        _steady.ToMs = nowMs;
 
         // A gap between revision timestamps can mean that the clock jumped forward, or that the store was idle. If the
         // clock was set back to a time that it had already passed without jumping, a gap at that time was only
@@ -39,9 +48,11 @@ internal sealed class ClockCorrector(int settleTicks) : IProposalWaiter
             return null;
         }
 
-        return _dueTicks++ % settleTicks == (isSoleVoter ? 0 : settleTicks - 1)
-            ? new CorrectClockCommand(state.LastStampMs, nowMs)
-            : null;
+        // A sole voter proposes at once, and any other leader after the clocks have settled. Both retry periodically.
+        var firstTick = isSoleVoter ? 0 : settleTicks - 1;
+        var isDue = _dueTicks % settleTicks == firstTick;
+        _dueTicks++;
+        return isDue ? new CorrectClockCommand(state.LastStampMs, nowMs) : null;
     }
 
     /// <inheritdoc/>

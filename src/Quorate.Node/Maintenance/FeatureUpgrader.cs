@@ -52,7 +52,10 @@ internal sealed class FeatureUpgrader(NodeId self, uint levelKnown, Func<NodeId,
         var level = levelKnown;
         foreach (var member in members)
         {
-            level = member == self ? level : Math.Min(level, levelOf(member));
+            if (member != self)
+            {
+                level = Math.Min(level, levelOf(member));
+            }
         }
 
         return level;

@@ -10,9 +10,13 @@ namespace Quorate.Node;
 internal sealed class HistoryExpirer(MemberOptions options, ClusterClock clock) : IProposalWaiter
 {
     // The age of history is measured by a replicated clock. Each expiry command advances that clock by at most
-    // ClockStepMsMax, so it falls behind during an outage. At this interval, it can catch up by running six times as
-    // fast as real time.
-    private readonly int _interval = options.Ticks(TimeSpan.FromMilliseconds(FloorApplier.ClockStepMsMax / 6));
+    // ClockStepMsMax, so it falls behind during an outage. Commands are frequent enough for it to catch up by running
+    // this many times as fast as real time.
+    private const int CatchUpSpeed = 6;
+
+    private readonly int _interval =
+        options.Ticks(TimeSpan.FromMilliseconds(FloorApplier.ClockStepMsMax / CatchUpSpeed));
+
     private long _lastTick;
 
     /// <summary>The command to propose now, or null.</summary>
@@ -24,10 +28,18 @@ internal sealed class HistoryExpirer(MemberOptions options, ClusterClock clock) 
         }
 
         _lastTick = tick;
-        return leads && clock is { IsAgreed: true, NowMs: > 0 and var now }
-            && store.Root.Tables.Policies.Prefixes.Any(static policy => policy.KeepHistorySeconds > 0)
-            ? CommandCodec.ToBytes(new ExpireHistoryCommand(now))
-            : null;
+        if (!leads || !clock.IsAgreed)
+        {
+            return null;
+        }
+
+        var nowMs = clock.NowMs;
+        if (nowMs <= 0 || !store.Root.Tables.Policies.Prefixes.Any(static policy => policy.KeepHistorySeconds > 0))
+        {
+            return null;
+        }
+
+        return CommandCodec.ToBytes(new ExpireHistoryCommand(nowMs));
     }
 
     /// <inheritdoc/>

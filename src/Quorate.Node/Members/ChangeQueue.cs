@@ -246,8 +246,13 @@ internal sealed class ChangeQueue
 
     // Advances the queue position (_at) past the given change. If that change was just removed from the queue, the
     // position already points to the next one.
-    private void GoOnBehind(PendingChange pending) =>
-        _at += _at < _waiting.Count && ReferenceEquals(_waiting[_at], pending) ? 1 : 0;
+    private void GoOnBehind(PendingChange pending)
+    {
+        if (_at < _waiting.Count && ReferenceEquals(_waiting[_at], pending))
+        {
+            _at++;
+        }
+    }
 
     private ClusterConfig? StepOne(PendingChange pending)
     {
@@ -330,7 +335,11 @@ internal sealed class ChangeQueue
         {
             LevelInForce = _membership.FeatureLevel,
         };
-        pending.NewId = pending.NewId == NodeId.None ? DrawId() : pending.NewId;
+        if (pending.NewId == NodeId.None)
+        {
+            pending.NewId = DrawId();
+        }
+
         var plan = changer.Plan(pending.Change, pending.Found, pending.NewId);
         pending.Member = plan.Member;
         if (plan.Rejected is { } rejected)

@@ -106,11 +106,20 @@ internal sealed class MemberChanger(UInt128 cluster, ClusterConfig config)
         return ReferenceEquals(roster, _roster) ? null : Target(roster, config.Voters, config.Learners);
     }
 
-    private ChangePlan WithMember(NodeId id, Func<MemberInfo, ChangePlan> plan) => _roster.Find(id) is { } member
-        ? plan(member)
-        : Reject(ChangeRefusal.NoSuchMember, _roster.Removed.Contains(id)
-            ? $"member {id} has already been removed"
-            : $"member {id} not found; the members are {_roster}");
+    private ChangePlan WithMember(NodeId id, Func<MemberInfo, ChangePlan> plan)
+    {
+        if (_roster.Find(id) is { } member)
+        {
+            return plan(member);
+        }
+
+        if (_roster.Removed.Contains(id))
+        {
+            return Reject(ChangeRefusal.NoSuchMember, $"member {id} has already been removed");
+        }
+
+        return Reject(ChangeRefusal.NoSuchMember, $"member {id} not found; the members are {_roster}");
+    }
 
     private ChangePlan PlanAdd(
         string name, IReadOnlyList<string> urls, bool staysLearner, NodeId replaces, PeerHello found, NodeId newId)
@@ -263,15 +272,28 @@ internal sealed class MemberChanger(UInt128 cluster, ClusterConfig config)
         return Take(_roster.With(announced), newId);
     }
 
-    private ChangePlan PlanUpdate(MemberInfo member, IReadOnlyList<string> urls, PeerHello? found) =>
-        found is null || IsThatMember(found, member)
-            ? PlanMove(member, urls, hasResponded: found is not null)
-            : ValidateUrls(urls, member.Id) ?? Reject(
-                found.Member == member.Id ? ChangeRefusal.OtherDirectory : ChangeRefusal.OtherCluster,
-                $"the node at {string.Join(',', urls)} is {found}, not {member}"
-                + (ValidateNewcomer(found) is null
-                    ? $"; if that member lost its data, replace it with `{TypedCommand.Replace(NameOf(member), urls)}`"
-                    : ""));
+    private ChangePlan PlanUpdate(MemberInfo member, IReadOnlyList<string> urls, PeerHello? found)
+    {
+        if (found is null || IsThatMember(found, member))
+        {
+            return PlanMove(member, urls, hasResponded: found is not null);
+        }
+
+        if (ValidateUrls(urls, member.Id) is { } rejection)
+        {
+            return rejection;
+        }
+
+        var reason = found.Member == member.Id ? ChangeRefusal.OtherDirectory : ChangeRefusal.OtherCluster;
+        var message = $"the node at {string.Join(',', urls)} is {found}, not {member}";
+        if (ValidateNewcomer(found) is null)
+        {
+            var command = TypedCommand.Replace(NameOf(member), urls);
+            message += $"; if that member lost its data, replace it with `{command}`";
+        }
+
+        return Reject(reason, message);
+    }
 
     private bool IsThatMember(PeerHello found, MemberInfo member) => member.Directory == UInt128.Zero
         ? found.ClusterId == cluster && found.Member == member.Id

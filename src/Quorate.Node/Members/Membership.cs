@@ -291,11 +291,23 @@ internal sealed class Membership
     {
         var roster = Roster.Of(_core.Config.Config);
         _membership.Roster = roster;
-        _membership.State = _context.Identity.ClusterId == UInt128.Zero ? NodeState.Unconfigured
-            : !TakesPart ? NodeState.FirstStart
-            : roster.Members.Count == 1 ? NodeState.Starting
-            : NodeState.Member;
+        _membership.State = ComputeInitialState(roster);
         Reach(roster);
+    }
+
+    private NodeState ComputeInitialState(Roster roster)
+    {
+        if (_context.Identity.ClusterId == UInt128.Zero)
+        {
+            return NodeState.Unconfigured;
+        }
+
+        if (!TakesPart)
+        {
+            return NodeState.FirstStart;
+        }
+
+        return roster.Members.Count == 1 ? NodeState.Starting : NodeState.Member;
     }
 
     // Sets the peers to dial, except for members that are registered but have not started yet (IsAnnounced).
@@ -399,10 +411,22 @@ internal sealed class Membership
             return NodeState.FirstStart;
         }
 
-        return _membership.Roster.Members is not [var only] || only.Id != _context.Self ? NodeState.Member
-            : !_hasApplied ? NodeState.Starting
-            : !IsEmpty ? NodeState.AloneWithData
-            : _identityChange.IsUnderWay ? NodeState.Starting
-            : NodeState.Alone;
+        var isOnlyMember = _membership.Roster.Members is [var only] && only.Id == _context.Self;
+        if (!isOnlyMember)
+        {
+            return NodeState.Member;
+        }
+
+        if (!_hasApplied)
+        {
+            return NodeState.Starting;
+        }
+
+        if (!IsEmpty)
+        {
+            return NodeState.AloneWithData;
+        }
+
+        return _identityChange.IsUnderWay ? NodeState.Starting : NodeState.Alone;
     }
 }

@@ -46,7 +46,8 @@ public sealed class Durations
     {
         for (var at = 0; at <= BoundCount; at++)
         {
-            if (Volatile.Read(ref _buckets[at].Count) is var count and > 0)
+            var count = Volatile.Read(ref _buckets[at].Count);
+            if (count > 0)
             {
                 // A concurrent Add may have updated the sum but not yet the count, which makes the mean too high. Cap
                 // the mean at the bucket's upper bound.

@@ -19,9 +19,18 @@ internal static class DefaultQuota
     /// Only half is used because segment files can take 1.5 times the store's size until they are rewritten. Rounding
     /// the result and ignoring free space keep the quota the same across restarts.
     /// </remarks>
-    public static long OnDisk(long? diskBytes) => diskBytes is > 0 and var total
-        ? Math.Max(Math.Min(EtcdBytes, total / 4 * 3), total / 2 / GiB * GiB)
-        : EtcdBytes;
+    public static long OnDisk(long? diskBytes)
+    {
+        var total = diskBytes ?? 0;
+        if (total <= 0)
+        {
+            return EtcdBytes;
+        }
+
+        var threeQuarters = total / 4 * 3;
+        var halfInWholeGiB = total / 2 / GiB * GiB;
+        return Math.Max(Math.Min(EtcdBytes, threeQuarters), halfInWholeGiB);
+    }
 
     /// <summary>
     /// Returns the default quota of an in-memory member: half of the memory limit, capped at etcd's default.

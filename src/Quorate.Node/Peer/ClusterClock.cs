@@ -50,8 +50,14 @@ internal sealed class ClusterClock(NodeId self, TimeProvider? time, ILogger logg
     /// The cluster time in Unix milliseconds; it can move backward. Unless this member is the only voter, the time is 0
     /// until a peer has reported its clock. Peers do that before they send any Raft message.
     /// </summary>
-    public long NowMs =>
-        Volatile.Read(ref _offset) is var offset and not double.NaN ? Math.Max(0, (long)(MonotonicMs + offset)) : 0;
+    public long NowMs
+    {
+        get
+        {
+            var offset = Volatile.Read(ref _offset);
+            return double.IsNaN(offset) ? 0 : Math.Max(0, (long)(MonotonicMs + offset));
+        }
+    }
 
     /// <summary>Whether the clocks of a majority of the voters are within a second of <see cref="NowMs"/>.</summary>
     public bool IsAgreed => _isAgreed;
@@ -141,7 +147,7 @@ internal sealed class ClusterClock(NodeId self, TimeProvider? time, ILogger logg
         CollectVotes(_config.Voters);
         var majority = (_config.Voters.Length / 2) + 1;
         var hasMajority = _votes.Count >= majority;
-        var offset = hasMajority ? ComputeMedian() : _established ?? (_votes.Count > 1 ? ComputeMedian() : double.NaN);
+        var offset = ChooseOffset(hasMajority);
         var agreeing = 0;
         foreach (var vote in _votes)
         {
@@ -154,6 +160,22 @@ internal sealed class ClusterClock(NodeId self, TimeProvider? time, ILogger logg
         {
             _established = offset;
         }
+    }
+
+    // Returns NaN while the cluster time is unknown.
+    private double ChooseOffset(bool hasMajority)
+    {
+        if (hasMajority)
+        {
+            return ComputeMedian();
+        }
+
+        if (_established is { } established)
+        {
+            return established;
+        }
+
+        return _votes.Count > 1 ? ComputeMedian() : double.NaN;
     }
 
     private void CollectVotes(ReadOnlySpan<NodeId> voters)

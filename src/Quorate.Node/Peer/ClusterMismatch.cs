@@ -26,13 +26,22 @@ internal static class ClusterMismatch
             // The cluster ids differ although the tokens and member lists match, so at least one member was restored
             // from a backup. The message must not simply advise restoring again: that would lose any writes accepted
             // since the first restore.
-            var (isOwnNew, isOtherNew) = (own.State == NodeState.FirstStart, other.State == NodeState.FirstStart);
-            return isOwnNew && !isOtherNew ? NotRestored(own, other)
-                : isOtherNew && !isOwnNew ? NotRestored(other, own)
-                : $"{both} were not restored from the same snapshot with the same flags. Check both with `quorate "
-                    + "status`. If the cluster that you want has a leader, replace the member that is outside it: "
-                    + $"{TypedCommand.SetDataAside}; then run `quorate member replace`. If it has never had a leader, "
-                    + "restore that member like the others";
+            var isOwnNew = own.State == NodeState.FirstStart;
+            var isOtherNew = other.State == NodeState.FirstStart;
+            if (isOwnNew && !isOtherNew)
+            {
+                return NotRestored(own, other);
+            }
+
+            if (isOtherNew && !isOwnNew)
+            {
+                return NotRestored(other, own);
+            }
+
+            return $"{both} were not restored from the same snapshot with the same flags. Check both with `quorate "
+                + "status`. If the cluster that you want has a leader, replace the member that is outside it: "
+                + $"{TypedCommand.SetDataAside}; then run `quorate member replace`. If it has never had a leader, "
+                + "restore that member like the others";
         }
 
         var isSameToken = other.Expected == own.Member || members.Any(member => member.Id == other.Member)

@@ -91,10 +91,20 @@ public static partial class PeerCodec
         var total = reader.U64();
         var metadata = reader.Bool() ? ReadMetadata(ref reader) : null;
         var data = reader.Bytes(reader.Length(Node.SnapshotChunk.DataBytesMax));
-        var good = reader.IsWhole && offset <= total && total <= long.MaxValue && (ulong)data.Length <= total - offset
-            && (metadata is null || (offset == 0 && metadata.Last == last));
-        chunk = good ? new SnapshotChunk(new TransferId(head.Term, last), offset, total, metadata, data) : default;
-        return good;
+        chunk = default;
+        if (!reader.IsWhole || offset > total || total > long.MaxValue || (ulong)data.Length > total - offset)
+        {
+            return false;
+        }
+
+        // Only the first chunk may carry metadata, which must describe the same snapshot.
+        if (metadata is not null && (offset != 0 || metadata.Last != last))
+        {
+            return false;
+        }
+
+        chunk = new SnapshotChunk(new TransferId(head.Term, last), offset, total, metadata, data);
+        return true;
     }
 
     internal static bool TryReadAck(ReadOnlySpan<byte> body, out SnapshotAck ack)

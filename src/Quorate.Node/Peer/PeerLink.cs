@@ -190,9 +190,23 @@ internal sealed class PeerLink(NodeId id, PeerOutput output, RedialTimer redial,
     /// </summary>
     public void Leave(PeerSession session)
     {
-        Dialed = Dialed == session ? null : Dialed;
-        Accepted = Accepted == session ? null : Accepted;
-        SendOn(_current != session ? _current : Dialed is { IsUp: true } ? Dialed : Accepted);
+        if (Dialed == session)
+        {
+            Dialed = null;
+        }
+
+        if (Accepted == session)
+        {
+            Accepted = null;
+        }
+
+        var next = _current;
+        if (next == session)
+        {
+            next = Dialed is { IsUp: true } ? Dialed : Accepted;
+        }
+
+        SendOn(next);
     }
 
     /// <summary>Counts a closed session in <see cref="Failures"/>. Call it before <see cref="Leave"/>.</summary>
@@ -213,10 +227,21 @@ internal sealed class PeerLink(NodeId id, PeerOutput output, RedialTimer redial,
     private static uint? LevelOf(PeerSession? session) =>
         session is { IsUp: true } ? session.Hello?.FeatureLevel : null;
 
+    private PeerSession? FindControlFor(PeerSession? session)
+    {
+        if (session is null)
+        {
+            return null;
+        }
+
+        var other = session.IsDialed ? Accepted : Dialed;
+        return other is { IsUp: true } ? other : null;
+    }
+
     private void SendOn(PeerSession? session)
     {
         _current = session;
-        Control = session is not null && (session.IsDialed ? Accepted : Dialed) is { IsUp: true } other ? other : null;
+        Control = FindControlFor(session);
         session?.HasControlSession = Control is not null;
         Output.Attach(session, Control);
     }

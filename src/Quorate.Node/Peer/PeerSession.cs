@@ -202,8 +202,20 @@ internal sealed class PeerSession : IPeerConnectionHandler
         if (IsUp)
         {
             TickUp();
+            return;
         }
-        else if ((_phase == Phase.Dialing ? ++_dialTicks : ++_silentTicks) > _options.HandshakeTicksMax)
+
+        int waitedTicks;
+        if (_phase == Phase.Dialing)
+        {
+            waitedTicks = ++_dialTicks;
+        }
+        else
+        {
+            waitedTicks = ++_silentTicks;
+        }
+
+        if (waitedTicks > _options.HandshakeTicksMax)
         {
             End(rejected: false, _phase == Phase.Dialing ? "connection timed out" : "handshake timed out");
         }

@@ -60,7 +60,11 @@ internal sealed class RejectionHistory
     public bool MayLogHttp()
     {
         var may = _httpTicksLeft == 0;
-        _httpTicksLeft = may ? HttpTicks : _httpTicksLeft;
+        if (may)
+        {
+            _httpTicksLeft = HttpTicks;
+        }
+
         return may;
     }
 

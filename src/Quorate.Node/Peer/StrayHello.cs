@@ -10,11 +10,16 @@ public static class StrayHello
 {
     /// <summary>Checks whether a connection starts with a peer Hello.</summary>
     /// <returns>The sender's member name, or null if the bytes are not a Hello.</returns>
-    public static string? NameOf(ReadOnlySpan<byte> bytes) =>
-        PeerFrame.Read(bytes, PeerFrame.HandshakeBytesMax, out var body, out _) is null && !body.IsEmpty
-        && PeerFrame.KindOf(body) == PeerFrameKind.Hello && PeerHello.TryRead(body, out var hello)
-            ? hello.Name
-            : null;
+    public static string? NameOf(ReadOnlySpan<byte> bytes)
+    {
+        var error = PeerFrame.Read(bytes, PeerFrame.HandshakeBytesMax, out var body, out _);
+        if (error is not null || body.IsEmpty || PeerFrame.KindOf(body) != PeerFrameKind.Hello)
+        {
+            return null;
+        }
+
+        return PeerHello.TryRead(body, out var hello) ? hello.Name : null;
+    }
 
     /// <summary>Builds the rejection to send before closing the connection.</summary>
     /// <param name="words">A message that names the peer port.</param>

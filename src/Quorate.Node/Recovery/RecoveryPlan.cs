@@ -110,7 +110,10 @@ public sealed class RecoveryPlan
         var furthest = own.HoldsCommitted(committed) ? own : null;
         foreach (var other in all.Where(survey => survey.HoldsCommitted(committed)))
         {
-            furthest = furthest is null || other.Last > furthest.Last ? other : furthest;
+            if (furthest is null || other.Last > furthest.Last)
+            {
+                furthest = other;
+            }
         }
 
         Require(
@@ -189,9 +192,15 @@ public sealed class RecoveryPlan
     private bool IsUnconfirmedBootstrap(DirectorySurvey survey)
     {
         var self = new PeerNote(survey.Identity.Member, survey.Identity.Directory);
-        return (survey.Identity.Token.Length > 0 || survey.Snapshots.Count > 0) && survey.Last <= NodeStarter.FirstId
-            && Own.Roster.Find(self.Member)?.Directory != self.Directory
-            && !_all.Any(other => other.Last > NodeStarter.FirstId && other.Peers.Contains(self));
+        var isBootstrappedOrRestored = survey.Identity.Token.Length > 0 || survey.Snapshots.Count > 0;
+        if (!isBootstrappedOrRestored || survey.Last > NodeStarter.FirstId)
+        {
+            return false;
+        }
+
+        var isConfirmed = Own.Roster.Find(self.Member)?.Directory == self.Directory
+            || _all.Any(other => other.Last > NodeStarter.FirstId && other.Peers.Contains(self));
+        return !isConfirmed;
     }
 
     // Whether the last known committed entry is missing from every inspected directory of this member. False if a lost

@@ -243,7 +243,10 @@ internal sealed class ProposalTable(NodeId self, ulong bootNonce)
         _byIndex.Remove(index, out var head);
         for (var other = head; other is not null && other != pending; other = other.SamePlace)
         {
-            other.SamePlace = other.SamePlace == pending ? pending.SamePlace : other.SamePlace;
+            if (other.SamePlace == pending)
+            {
+                other.SamePlace = pending.SamePlace;
+            }
         }
 
         if ((head == pending ? pending.SamePlace : head) is { } rest)

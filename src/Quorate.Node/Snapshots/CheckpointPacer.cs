@@ -51,7 +51,11 @@ internal sealed class CheckpointPacer(MemberOptions options, int segmentBytes)
     public void Observe(long unflushedBytes)
     {
         _arrived += Math.Max(0, unflushedBytes - _unflushed);
-        _ticksSinceArrival = unflushedBytes > _unflushed ? 0 : _ticksSinceArrival;
+        if (unflushedBytes > _unflushed)
+        {
+            _ticksSinceArrival = 0;
+        }
+
         _unflushed = unflushedBytes;
     }
 

@@ -143,7 +143,11 @@ internal sealed class SnapshotSender(
         if (read == 0)
         {
             // The next chunk is not ready yet. That delay is ours, so it does not count toward the peer's timeout.
-            transfer.QuietTicks = transfer.Sent == transfer.Acknowledged ? 0 : transfer.QuietTicks;
+            if (transfer.Sent == transfer.Acknowledged)
+            {
+                transfer.QuietTicks = 0;
+            }
+
             return;
         }
 

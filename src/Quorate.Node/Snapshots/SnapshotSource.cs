@@ -75,7 +75,11 @@ internal sealed class SnapshotSource(StoredState stored, int stepBytes) : IBuffe
             var dropped = (int)Math.Min(_acknowledged - _start, _count);
             var kept = _window.AsSpan(dropped, _count - dropped);
             var needed = kept.Length + bytes + 1;
-            _window = _window.Length >= needed + kept.Length ? _window : new byte[2 * needed];
+            if (_window.Length < needed + kept.Length)
+            {
+                _window = new byte[2 * needed];
+            }
+
             kept.CopyTo(_window);
             (_start, _count) = (_start + dropped, kept.Length);
         }

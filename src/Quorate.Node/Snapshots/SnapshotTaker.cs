@@ -18,6 +18,9 @@ internal sealed class SnapshotTaker(
     // only in memory until its segment file is rewritten.
     private const int RewriteBackOffElections = 10;
 
+    // A quarter of a segment file is enough space to justify deleting older checkpoints, or retrying a failed one.
+    private const int NotableShare = 4;
+
     private readonly BackOff _backOff = new(options.ElectionTicks);
     private readonly BackOff _rewriteBackOff = new(RewriteBackOffElections * options.ElectionTicks, doublingsMax: 3);
     private readonly CheckpointPacer _pacer = new(options, store.StateOptions.SegmentBytes);
@@ -148,7 +151,7 @@ internal sealed class SnapshotTaker(
 
         // The segment files that this checkpoint replaced stay on disk while older checkpoints refer to them. Delete
         // the older checkpoints if that frees much space, if space is low, or if purged values must be erased.
-        var freesMuch = checkpoint.ReplacedBytes >= store.StateOptions.SegmentBytes / 4
+        var freesMuch = checkpoint.ReplacedBytes >= store.StateOptions.SegmentBytes / NotableShare
             || space.Pressure != DiskPressure.None || eraser.IsErasing;
         var before = freesMuch ? metadata.Last.Index : SecondNewest(metadata);
         store.Retain(freesMuch ? 1 : options.SnapshotsRetained, metadata.Last.Index);
@@ -158,7 +161,7 @@ internal sealed class SnapshotTaker(
     }
 
     private bool MayFitNow() =>
-        space.AvailableBytes - _lastAttempt.AvailableBytes >= store.StateOptions.SegmentBytes / 4
+        space.AvailableBytes - _lastAttempt.AvailableBytes >= store.StateOptions.SegmentBytes / NotableShare
         || (space.Pressure != DiskPressure.None && state.Root.CompactRevision.Value != _lastAttempt.Compact);
 
     private void OnOutOfSpace(DiskFullException full)

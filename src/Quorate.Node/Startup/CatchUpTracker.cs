@@ -81,11 +81,31 @@ internal sealed class CatchUpTracker(StateInUse state, RaftStatus atStartup, Ent
     private CatchUp Compute(StoreRoot root)
     {
         var applied = new EntryId(new Term(root.Applied.Term), new LogIndex(root.Applied.Index));
-        return applied.Index < atStartup.Commit ? CatchUp.Replaying
-            : applied < lastHeld ? CatchUp.Restoring
-            : applied < lastAuthChange ? CatchUp.ConfirmingAuth
-            : RequiresAuth && !root.Tables.Auth.IsEnabled ? CatchUp.EnablingAuth
-            : _isSoleVoter || root.Members.Find(atStartup.Self.Value) is not null ? CatchUp.Done
-            : CatchUp.Joining;
+        if (applied.Index < atStartup.Commit)
+        {
+            return CatchUp.Replaying;
+        }
+
+        if (applied < lastHeld)
+        {
+            return CatchUp.Restoring;
+        }
+
+        if (applied < lastAuthChange)
+        {
+            return CatchUp.ConfirmingAuth;
+        }
+
+        if (RequiresAuth && !root.Tables.Auth.IsEnabled)
+        {
+            return CatchUp.EnablingAuth;
+        }
+
+        if (_isSoleVoter || root.Members.Find(atStartup.Self.Value) is not null)
+        {
+            return CatchUp.Done;
+        }
+
+        return CatchUp.Joining;
     }
 }

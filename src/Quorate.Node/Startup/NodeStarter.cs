@@ -153,10 +153,18 @@ internal static class NodeStarter
     private static void BootstrapAgainIfUnused(MemberOptions options, MemberSeams seams, DataDirectory directory)
     {
         var old = directory.Identity;
-        if (options.InitialCluster.Count < 2 || options.StartsUnconfigured || old.Token.Length == 0
-            || (options.NameIsAssumed && options.Name != old.Name)
-            || MemberList.IsFrom(old.Cluster, options.InitialClusterToken, options.InitialCluster)
-            || !IsStillBootstrapping(directory))
+        if (options.InitialCluster.Count < 2 || options.StartsUnconfigured || old.Token.Length == 0)
+        {
+            return;
+        }
+
+        if (options.NameIsAssumed && options.Name != old.Name)
+        {
+            return;
+        }
+
+        var hasSameFlags = MemberList.IsFrom(old.Cluster, options.InitialClusterToken, options.InitialCluster);
+        if (hasSameFlags || !IsStillBootstrapping(directory))
         {
             return;
         }

@@ -56,12 +56,25 @@ internal static class UnnamedRestore
     {
         try
         {
+            if (directory is not { Identity.Name: DefaultName, NeedsMigration: false })
+            {
+                return null;
+            }
+
             // Check the snapshots before reading the log, which may be large.
-            return directory is { Identity.Name: DefaultName, NeedsMigration: false }
-                && directory.ListSnapshots() is [{ Config.Voters.Length: 1 } only] && only.Last == NodeStarter.FirstId
-                && directory.Inspect().Log is var log && log.HardState.Term == NodeStarter.FirstId.Term
-                    ? log.Configs is [.., var last] ? last : new ConfigEntry(only.ConfigIndex, only.Config)
-                    : null;
+            var snapshots = directory.ListSnapshots();
+            if (snapshots is not [{ Config.Voters.Length: 1 } only] || only.Last != NodeStarter.FirstId)
+            {
+                return null;
+            }
+
+            var log = directory.Inspect().Log;
+            if (log.HardState.Term != NodeStarter.FirstId.Term)
+            {
+                return null;
+            }
+
+            return log.Configs is [.., var last] ? last : new ConfigEntry(only.ConfigIndex, only.Config);
         }
         catch (DamageException damage) when (!damage.MayPass)
         {

@@ -207,7 +207,8 @@ public sealed record MemberStatus
             return urls;
         }
 
-        var host = (Members.Count > 1 ? Find(id)?.PeerUrls ?? [] : [])
+        var peerUrls = Members.Count > 1 ? Find(id)?.PeerUrls : null;
+        var host = (peerUrls ?? [])
             .Select(static text => NodeUrl.TryParse(text, out var url) && !url.IsWildcard ? url.Host : null)
             .FirstOrDefault(static host => host is not null);
         return [.. urls.Select(url => NodeUrl.ReplaceWildcard(url, host)).Distinct()];

@@ -56,10 +56,14 @@ internal sealed class LinkMap(int fileBytes)
     {
         var found = _starts.BinarySearch((int)Math.Min(offset, int.MaxValue));
         var next = found < 0 ? ~found : found + 1;
-        if (next > 0 && offset - _starts[next - 1] is var into && into < _extents[next - 1].Length)
+        if (next > 0)
         {
+            var into = offset - _starts[next - 1];
             var extent = _extents[next - 1];
-            return (true, extent.FileOffset + into, (int)Math.Min(length, extent.Length - into));
+            if (into < extent.Length)
+            {
+                return (true, extent.FileOffset + into, (int)Math.Min(length, extent.Length - into));
+            }
         }
 
         return next < _starts.Count

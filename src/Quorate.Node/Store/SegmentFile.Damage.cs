@@ -83,7 +83,11 @@ internal sealed partial class SegmentFile
     {
         var (faults, bad) = (EnsureFaults(), _badBlock);
         var error = FindReadError(offset, long.MaxValue);
-        what = error is null ? what : $"its index cannot be read ({error.Message})";
+        if (error is not null)
+        {
+            what = $"its index cannot be read ({error.Message})";
+        }
+
         if (faults.AddIndex())
         {
             store.Report(faults, new StorageFact.SegmentDamaged(faults.Path, what, IsValue: false));

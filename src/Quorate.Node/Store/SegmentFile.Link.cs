@@ -73,9 +73,13 @@ internal sealed partial class SegmentFile
         {
             _ = IndexDamaged(0, $"{Path.GetFileName(link.File.Path)} is missing");
         }
-        else if (Link?.Map.Encode(id) is { } map && SegmentLink.MapPathOf(file.Path) is var path && !Holds(path, map))
+        else if (Link?.Map.Encode(id) is { } map)
         {
-            _ = IndexDamaged(0, $"{Path.GetFileName(path)} is missing or damaged");
+            var path = SegmentLink.MapPathOf(file.Path);
+            if (!Holds(path, map))
+            {
+                _ = IndexDamaged(0, $"{Path.GetFileName(path)} is missing or damaged");
+            }
         }
     }
 
@@ -97,8 +101,13 @@ internal sealed partial class SegmentFile
 
     // Maps a byte range of the segment to its location in the segment's own file or the linked WAL file. The returned
     // length covers only the first contiguous piece.
-    private (IFile File, long Offset, int Length) Locate(long offset, int length) =>
-        Link?.Map.Locate(offset, length) is { } piece
-            ? (piece.IsLinked ? Link.File : file, piece.Offset, piece.Length)
-            : (file, offset, length);
+    private (IFile File, long Offset, int Length) Locate(long offset, int length)
+    {
+        if (Link?.Map.Locate(offset, length) is not { } piece)
+        {
+            return (file, offset, length);
+        }
+
+        return (piece.IsLinked ? Link.File : file, piece.Offset, piece.Length);
+    }
 }

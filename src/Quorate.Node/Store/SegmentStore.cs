@@ -224,7 +224,11 @@ internal sealed class SegmentStore : IRecordStore
 
         lock (_gate)
         {
-            _damaged = _damaged.Contains(file) ? _damaged : [.. _damaged, file];
+            if (!_damaged.Contains(file))
+            {
+                _damaged = [.. _damaged, file];
+            }
+
             Interlocked.Increment(ref _damageChanges);
         }
     }

@@ -46,11 +46,19 @@ internal sealed record StoredState(SnapshotMetadata Metadata, Checkpoint? Checkp
     /// <returns>The running total of bytes read, yielded after each call of the callback.</returns>
     public IEnumerable<long> ReadWhole(Action<ReadOnlySpan<byte>> feed, int stepBytes)
     {
-        var (buffer, offset) = (new byte[stepBytes], 0L);
-        while (Whole!.ReadAt(offset, buffer) is > 0 and var read)
+        var buffer = new byte[stepBytes];
+        var offset = 0L;
+        while (true)
         {
+            var read = Whole!.ReadAt(offset, buffer);
+            if (read <= 0)
+            {
+                break;
+            }
+
             Verified(Whole, () => feed(buffer.AsSpan(0, read)));
-            yield return offset += read;
+            offset += read;
+            yield return offset;
         }
 
         Whole.VerifyNext(long.MaxValue);

@@ -11,9 +11,19 @@ namespace Quorate.Node;
 internal static partial class CoreText
 {
     public static string Of(string words, Func<NodeId, string?> nameOf) => Symbol().Replace(words, match =>
-        match.Groups["term"] is { Success: true } term ? $"term {term.Value}"
-        : NodeId.TryParse(match.Value, out var id) && nameOf(id) is { } name ? $"\"{name}\""
-        : match.Value);
+    {
+        if (match.Groups["term"] is { Success: true } term)
+        {
+            return $"term {term.Value}";
+        }
+
+        if (NodeId.TryParse(match.Value, out var id) && nameOf(id) is { } name)
+        {
+            return $"\"{name}\"";
+        }
+
+        return match.Value;
+    });
 
     /// <summary>Formats a range of entries, such as <c>entry 7</c> or <c>entries 7 to 9</c>.</summary>
     public static string OfEntries(LogIndex first, LogIndex last) => first == last

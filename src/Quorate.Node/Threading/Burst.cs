@@ -32,7 +32,16 @@ public readonly ref struct Burst : IDisposable
     public static bool IsSliceOver(long since) => Stopwatch.GetTimestamp() - since > Stopwatch.Frequency / 1000;
 
     /// <summary>Starts a burst, unless this thread is already in one.</summary>
-    public static Burst Begin() => IsOpen ? default : new Burst(_ofThread ??= new Deferred());
+    public static Burst Begin()
+    {
+        if (IsOpen)
+        {
+            return default;
+        }
+
+        var deferred = _ofThread ??= new Deferred();
+        return new Burst(deferred);
+    }
 
     /// <summary>
     /// Runs short work at the end of this thread's burst, or on the thread pool if there is no burst.

@@ -94,7 +94,10 @@ internal sealed class Ticker(
         {
             _idleTicks = idleTicks;
             oversleeps = _sleepsUntil > _delivered + idleTicks + 1;
-            _sleepsUntil = oversleeps ? 0 : _sleepsUntil;
+            if (oversleeps)
+            {
+                _sleepsUntil = 0;
+            }
         }
 
         if (oversleeps)
@@ -105,7 +108,8 @@ internal sealed class Ticker(
 
     private void DeliverIdleTicks()
     {
-        if ((int)Math.Min(Passed, _idleTicks) is > 0 and var count)
+        var count = (int)Math.Min(Passed, _idleTicks);
+        if (count > 0)
         {
             addIdleTicks(count);
             _delivered += count;

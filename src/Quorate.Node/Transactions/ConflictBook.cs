@@ -45,7 +45,11 @@ public sealed class ConflictBook
         lock (_gate)
         {
             _conflicts++;
-            prefix = _prefixes.Count < PrefixesMax || _prefixes.ContainsKey(prefix) ? prefix : default;
+            if (_prefixes.Count >= PrefixesMax && !_prefixes.ContainsKey(prefix))
+            {
+                prefix = default;
+            }
+
             _prefixes[prefix] = _prefixes.GetValueOrDefault(prefix) + 1;
             _recent.Enqueue(kept);
             if (_recent.Count > RecentMax)
@@ -92,6 +96,7 @@ public sealed class ConflictBook
     private static ReadOnlyMemory<byte> PrefixOf(ReadOnlyMemory<byte> key)
     {
         key = key[..Math.Min(key.Length, PrefixBytesMax)];
-        return key.Span.LastIndexOf((byte)'/') is var slash and >= 0 ? key[..(slash + 1)] : key;
+        var slash = key.Span.LastIndexOf((byte)'/');
+        return slash >= 0 ? key[..(slash + 1)] : key;
     }
 }

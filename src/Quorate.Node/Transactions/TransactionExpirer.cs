@@ -55,8 +55,8 @@ internal sealed class TransactionExpirer(MemberTime time) : IProposalWaiter
         }
 
         var requests = view.Sessions.Indexes;
-        if (requests.FirstOrDefault() is var oldest and > 0
-            && _ages.AgeMs(oldest, now) >= TransactionLimits.RequestIdMs + ForgetSlackMs)
+        var oldest = requests.FirstOrDefault();
+        if (oldest > 0 && _ages.AgeMs(oldest, now) >= TransactionLimits.RequestIdMs + ForgetSlackMs)
         {
             yield return new ForgetCommand(requests
                 .Take(ForgottenMax)

@@ -50,7 +50,10 @@ internal sealed class EntryRecords
     public void Tick(long now)
     {
         _arena.Replicated = _core.SpareCatchingUp(_core.AppliedIndex, _cacheBytes);
-        _unchanged = _unchanged.Last == _last ? _unchanged : (_last, now);
+        if (_unchanged.Last != _last)
+        {
+            _unchanged = (_last, now);
+        }
 
         // Free the cached entries only if all are committed, because CopyTail reads uncommitted entries from memory.
         if (now - _unchanged.Since >= _idleTicks && _core.Commit >= _last)

@@ -63,12 +63,22 @@ internal sealed class BatchLoader(Action<PendingBatch> loaded)
     public int Pump(int max)
     {
         var done = 0;
-        for (; done < max && Dequeue() is var (batch, view); done++)
+        for (; done < max; done++)
         {
+            if (Dequeue() is not { } next)
+            {
+                break;
+            }
+
+            var (batch, view) = next;
             var isRequeued = false;
             try
             {
-                isRequeued = batch.Watcher.IsActive && batch.Load(EventsPerTurn) && TryRequeue(batch, view);
+                if (batch.Watcher.IsActive)
+                {
+                    var hasMore = batch.Load(EventsPerTurn);
+                    isRequeued = hasMore && TryRequeue(batch, view);
+                }
             }
             finally
             {
@@ -95,9 +105,9 @@ internal sealed class BatchLoader(Action<PendingBatch> loaded)
             _isClosed = true;
         }
 
-        while (Dequeue() is var (_, view))
+        while (Dequeue() is { } dropped)
         {
-            Release(view);
+            Release(dropped.View);
         }
     }
 
@@ -112,7 +122,7 @@ internal sealed class BatchLoader(Action<PendingBatch> loaded)
         batches.Enqueue((batch, view), batch.Next);
     }
 
-    private (PendingBatch, ReadView)? Dequeue()
+    private (PendingBatch Batch, ReadView View)? Dequeue()
     {
         lock (_gate)
         {

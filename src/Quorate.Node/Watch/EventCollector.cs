@@ -20,6 +20,10 @@ internal sealed class EventCollector(int bytesMax)
     // have been read, so this bounds the delay on a slow disk.
     private const int ColdEventsMax = 64;
 
+    // An event counts as one delivery for each watcher that gets it. The limit is high because many watchers would
+    // otherwise force small batches, which cost far more to send.
+    private const int DeliveriesPerUnit = 64;
+
     private readonly List<Watcher> _matches = [];
 
     /// <summary>The units of work in one step. A unit is one record, or one event for one watcher.</summary>
@@ -36,11 +40,10 @@ internal sealed class EventCollector(int bytesMax)
         var (revision, records, bytes, deliveries, cold) = (0L, 0, 0L, 0L, 0);
         while (changes.MoveNext() && changes.Revision <= last)
         {
-            // Once a limit is reached, stop before the next revision. An event counts as one delivery for each watcher
-            // that gets it. The delivery limit is high because many watchers would otherwise force small batches, which
-            // cost far more to send.
+            // Once a limit is reached, stop before the next revision.
             if (changes.Revision != revision
-                && (records >= WorkMax || bytes >= bytesMax || deliveries >= 64 * WorkMax || cold >= ColdEventsMax))
+                && (records >= WorkMax || bytes >= bytesMax || deliveries >= DeliveriesPerUnit * WorkMax
+                    || cold >= ColdEventsMax))
             {
                 return changes.Revision;
             }

@@ -54,7 +54,11 @@ internal sealed class WatchDispatcher(int batchBytesMax, Action<Watcher> remove,
     /// </summary>
     public void Add(Watcher watcher, long addedAt)
     {
-        _synced.Next = _synced.Watchers.Count == 0 ? Math.Max(_synced.Next, addedAt + 1) : _synced.Next;
+        if (_synced.Watchers.Count == 0)
+        {
+            _synced.Next = Math.Max(_synced.Next, addedAt + 1);
+        }
+
         watcher.Next = watcher.Query.From > 0 ? watcher.Query.From : addedAt + 1;
         if (watcher.Next < watcher.OldestAllowed)
         {
@@ -136,10 +140,16 @@ internal sealed class WatchDispatcher(int batchBytesMax, Action<Watcher> remove,
             PositionOf(watcher) >= watcher.Query.HistoryStartIn(view)
             && PositionOf(watcher) <= watcher.Query.FloorIn(view))));
 
-    private long PositionOf(Watcher watcher) =>
-        watcher.Pending is [var oldest, ..] ? oldest.Events[0].Revision
-        : watcher.Index == _scan.Watchers ? Math.Max(watcher.Next, _scan.Next)
-        : watcher.Next;
+    private long PositionOf(Watcher watcher)
+    {
+        if (watcher.Pending is [var oldest, ..])
+        {
+            return oldest.Events[0].Revision;
+        }
+
+        var isInScan = watcher.Index == _scan.Watchers;
+        return isInScan ? Math.Max(watcher.Next, _scan.Next) : watcher.Next;
+    }
 
     private bool StepSynced(ReadView latest)
     {
@@ -197,11 +207,12 @@ internal sealed class WatchDispatcher(int batchBytesMax, Action<Watcher> remove,
     // Reads the next changes for a group of watchers. Returns false if the group's next revision has been compacted.
     private bool TryAdvance(WatcherGroup group, ReadView latest, long last)
     {
-        if (History.Find(latest, group.Next) is not var (view, oldest))
+        if (History.Find(latest, group.Next) is not { } history)
         {
             return false;
         }
 
+        var (view, oldest) = history;
         List<Watcher> recipients = [];
         using var changes = ChangeReader.OfLog(view, group.Next, oldest);
         group.Next = _collector.Collect(changes, Math.Min(last, view.Revision.Value), group.Watchers, recipients);
@@ -263,18 +274,18 @@ internal sealed class WatchDispatcher(int batchBytesMax, Action<Watcher> remove,
     {
         // If the revision is compacted only for other keys, the watcher cannot join a scan, which needs all of them.
         var intact = History.Find(latest, watcher.Next);
-        if ((intact ?? History.Find(latest, watcher.Next, watcher.Query)) is not var (view, oldest))
+        var history = intact ?? History.Find(latest, watcher.Next, watcher.Query);
+        if (history is null)
         {
             CancelCompacted(watcher, new Revision(watcher.Query.FloorIn(latest)));
             return;
         }
 
+        var (view, oldest) = history.Value;
         oldest = Math.Max(oldest, watcher.OldestAllowed);
-        watcher.IsSparse |= intact is null;
-        using var changes = watcher.IsSparse
-            ? ReadThroughIndex(watcher, view, ref budget)
-                ?? (intact is null ? ChangeReader.OfLogWithGaps(view, watcher.Next, oldest) : null)
-            : ChangeReader.OfLog(view, watcher.Next, oldest);
+        var hasGaps = intact is null;
+        watcher.IsSparse |= hasGaps;
+        using var changes = OpenChanges(watcher, view, oldest, hasGaps, ref budget);
         if (changes is null)
         {
             JoinScan(watcher);
@@ -291,6 +302,22 @@ internal sealed class WatchDispatcher(int batchBytesMax, Action<Watcher> remove,
         {
             Requeue(watcher);
         }
+    }
+
+    // Returns null if the watcher should join the shared scan instead.
+    private ChangeReader? OpenChanges(Watcher watcher, ReadView view, long oldest, bool hasGaps, ref int budget)
+    {
+        if (!watcher.IsSparse)
+        {
+            return ChangeReader.OfLog(view, watcher.Next, oldest);
+        }
+
+        if (ReadThroughIndex(watcher, view, ref budget) is { } indexed)
+        {
+            return indexed;
+        }
+
+        return hasGaps ? ChangeReader.OfLogWithGaps(view, watcher.Next, oldest) : null;
     }
 
     private ChangeReader? ReadThroughIndex(Watcher watcher, ReadView view, ref int budget)
@@ -421,9 +448,9 @@ internal sealed class WatchDispatcher(int batchBytesMax, Action<Watcher> remove,
 
     private void Requeue(Watcher watcher)
     {
-        if (watcher.Failure is var (at, cause))
+        if (watcher.Failure is { } failure)
         {
-            Cancel(watcher, () => watcher.Owner.Failed(watcher, at, cause));
+            Cancel(watcher, () => watcher.Owner.Failed(watcher, failure.At, failure.Cause));
         }
         else if (watcher.HasOverflowed)
         {

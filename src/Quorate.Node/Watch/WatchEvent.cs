@@ -53,8 +53,15 @@ public sealed class WatchEvent
     /// <summary>Returns the encoded event. It is encoded for the first watcher, and shared with the others.</summary>
     /// <param name="withBefore">Whether to include the previous version.</param>
     /// <param name="encode">Encodes the event. Every caller must pass the same function.</param>
-    public byte[] EncodeOnce(bool withBefore, Func<WatchEvent, bool, byte[]> encode) =>
-        withBefore ? _encodedWithBefore ??= encode(this, true) : _encoded ??= encode(this, false);
+    public byte[] EncodeOnce(bool withBefore, Func<WatchEvent, bool, byte[]> encode)
+    {
+        if (withBefore)
+        {
+            return _encodedWithBefore ??= encode(this, true);
+        }
+
+        return _encoded ??= encode(this, false);
+    }
 
     /// <summary>The event's size, counting the previous version only if this watcher requested it.</summary>
     internal long SizeFor(Watcher watcher) => watcher.Query.WithBefore ? Size : SizeWithoutBefore;

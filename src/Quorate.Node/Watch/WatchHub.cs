@@ -220,10 +220,20 @@ public sealed class WatchHub
             // process a later revision before it knows about this watcher.
             using var view = _openView();
             var addedAt = view.Revision;
-            var owner = _owners.TryGetValue(watcher.Owner, out var known) ? known : _owners[watcher.Owner] = new();
-            (owner.Watchers, owner.NewestJoinsIn) = (owner.Watchers + 1, _steps + 1);
-            (watcher.OwnerState, watcher.OldestAllowed, watcher.IsActive) = (owner, watcher.Query.FloorIn(view), true);
-            (_count, _neededFrom) = (_count + 1, 0);
+            if (!_owners.TryGetValue(watcher.Owner, out var owner))
+            {
+                owner = new();
+                _owners[watcher.Owner] = owner;
+            }
+
+            owner.Watchers++;
+            owner.NewestJoinsIn = _steps + 1;
+            var oldestAllowed = watcher.Query.FloorIn(view);
+            watcher.OwnerState = owner;
+            watcher.OldestAllowed = oldestAllowed;
+            watcher.IsActive = true;
+            _count++;
+            _neededFrom = 0;
             watcher.Owner.Added(watcher, addedAt);
             Request(() => _dispatcher.Add(watcher, addedAt.Value));
         }

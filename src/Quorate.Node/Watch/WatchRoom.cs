@@ -48,7 +48,11 @@ public sealed class WatchRoom(long max)
         {
             _taken -= size;
             var hasSpaceAgain = _taken <= _fullAt / 2;
-            _fullAt = hasSpaceAgain ? null : _fullAt;
+            if (hasSpaceAgain)
+            {
+                _fullAt = null;
+            }
+
             return hasSpaceAgain;
         }
     }

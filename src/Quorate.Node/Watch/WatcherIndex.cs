@@ -40,7 +40,11 @@ internal sealed class WatcherIndex
         var last = node.Watchers[^1];
         (node.Watchers[watcher.IndexSlot], last.IndexSlot) = (last, watcher.IndexSlot);
         node.Watchers.RemoveAt(node.Watchers.Count - 1);
-        _root = node.Watchers.Count == 0 ? Delete(_root!, node) : _root;
+        if (node.Watchers.Count == 0)
+        {
+            _root = Delete(_root!, node);
+        }
+
         watcher.Index = null;
         Count--;
     }
@@ -100,7 +104,11 @@ internal sealed class WatcherIndex
     private static int Compare(WatchQuery one, WatchQuery other)
     {
         var order = one.Key.Span.SequenceCompareTo(other.Key.Span);
-        order = order != 0 ? order : one.RangeEnd.Span.SequenceCompareTo(other.RangeEnd.Span);
+        if (order == 0)
+        {
+            order = one.RangeEnd.Span.SequenceCompareTo(other.RangeEnd.Span);
+        }
+
         return order != 0 ? order : (one.NoPuts, one.NoDeletes).CompareTo((other.NoPuts, other.NoDeletes));
     }
 
@@ -126,25 +134,51 @@ internal sealed class WatcherIndex
             : root.Link(root.Left, right);
     }
 
-    private static Node? Delete(Node root, Node deleted) =>
-        root == deleted ? Merge(root.Left, root.Right)
-        : Compare(deleted.Query, root.Query) < 0 ? root.Link(Delete(root.Left!, deleted), root.Right)
-        : root.Link(root.Left, Delete(root.Right!, deleted));
+    private static Node? Delete(Node root, Node deleted)
+    {
+        if (root == deleted)
+        {
+            return Merge(root.Left, root.Right);
+        }
 
-    private static Node? Merge(Node? left, Node? right) =>
-        left is null || right is null ? left ?? right
-        : left.Priority > right.Priority ? left.Link(left.Left, Merge(left.Right, right))
-        : right.Link(Merge(left, right.Left), right.Right);
+        if (Compare(deleted.Query, root.Query) < 0)
+        {
+            return root.Link(Delete(root.Left!, deleted), root.Right);
+        }
+
+        return root.Link(root.Left, Delete(root.Right!, deleted));
+    }
+
+    private static Node? Merge(Node? left, Node? right)
+    {
+        if (left is null || right is null)
+        {
+            return left ?? right;
+        }
+
+        if (left.Priority > right.Priority)
+        {
+            return left.Link(left.Left, Merge(left.Right, right));
+        }
+
+        return right.Link(Merge(left, right.Left), right.Right);
+    }
 
     private Node? FindNode(WatchQuery query)
     {
         var node = _root;
-        while (node is not null && Compare(query, node.Query) is var order and not 0)
+        while (node is not null)
         {
+            var order = Compare(query, node.Query);
+            if (order == 0)
+            {
+                return node;
+            }
+
             node = order < 0 ? node.Left : node.Right;
         }
 
-        return node;
+        return null;
     }
 
     // SplitMix64: random enough for balance, and the same in every run of the simulator.

@@ -207,9 +207,11 @@ internal sealed class DirectorySalvage
 
     private StateReader ReadWholeState(IFile file, IVersionSink? versions)
     {
-        var (content, reader) = (new SnapshotSalvage(_source, file), new StateReader(_options, versions));
+        var content = new SnapshotSalvage(_source, file);
+        var reader = new StateReader(_options, versions);
         var buffer = new byte[StepBytes];
-        while (content.ReadNext(buffer) is > 0 and var read)
+        int read;
+        while ((read = content.ReadNext(buffer)) > 0)
         {
             reader.Feed(buffer.AsSpan(0, read));
         }

@@ -89,10 +89,19 @@ internal sealed class SalvageReplay(StateMachine machine, SalvageLosses losses) 
     private void Replay(SalvagedRecord entry)
     {
         using var before = machine.OpenView();
-        var isKnown = TryApply(entry) && entry.IsReliable;
-        if ((isKnown && losses.Gaps.Count == 0) || entry.Kind != EntryKind.Command
-            || !CommandCodec.TryRead(entry.Payload.AsMemory(), out var command, out _)
-            || (isKnown && _error == ApplyError.None && IsUnconditional(command)))
+        var isApplied = TryApply(entry);
+        var isKnown = isApplied && entry.IsReliable;
+        if (isKnown && losses.Gaps.Count == 0)
+        {
+            return;
+        }
+
+        if (entry.Kind != EntryKind.Command || !CommandCodec.TryRead(entry.Payload.AsMemory(), out var command, out _))
+        {
+            return;
+        }
+
+        if (isKnown && _error == ApplyError.None && IsUnconditional(command))
         {
             return;
         }

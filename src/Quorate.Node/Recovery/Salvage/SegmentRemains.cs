@@ -59,9 +59,15 @@ internal sealed class SegmentRemains(SalvageFiles files, string path, ulong id)
     }
 
     /// <summary>Translates an offset in the segment to a file and an offset in that file.</summary>
-    public (string Path, long Offset) Locate(long offset) => _map?.Locate(offset, 1) is { } piece
-        ? (piece.IsLinked ? SegmentLink.ValuesPathOf(path) : path, piece.Offset)
-        : (path, offset);
+    public (string Path, long Offset) Locate(long offset)
+    {
+        if (_map?.Locate(offset, 1) is not { } piece)
+        {
+            return (path, offset);
+        }
+
+        return (piece.IsLinked ? SegmentLink.ValuesPathOf(path) : path, piece.Offset);
+    }
 
     /// <summary>Whether the value at an offset of the segment is on a page that could not be read.</summary>
     public bool IsUnreadable(long offset, int length)
