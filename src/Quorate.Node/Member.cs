@@ -206,7 +206,7 @@ public sealed partial class Member : IDisposable
         ArgumentNullException.ThrowIfNull(waiter);
         if (!_group.Inbox.TryPost(new ProposalRequest(encodedCommand, DeadlineIn(deadlineTicks), waiter)))
         {
-            waiter.Completed(ProposeOutcome.NotDone(WhyNotTaken));
+            waiter.Completed(ProposeOutcome.NotDone(InboxRejection));
         }
     }
 
@@ -219,7 +219,7 @@ public sealed partial class Member : IDisposable
         ArgumentNullException.ThrowIfNull(waiter);
         if (!_group.Inbox.TryPost(new ReadRequest(DeadlineIn(deadlineTicks), waiter)))
         {
-            waiter.Completed(new ReadOutcome(false, WhyNotTaken, LogIndex.Zero));
+            waiter.Completed(new ReadOutcome(false, InboxRejection, LogIndex.Zero));
         }
     }
 
@@ -395,7 +395,8 @@ public sealed partial class Member : IDisposable
         _process.Background.Signal = signals.Background;
     }
 
-    private RefusalReason WhyNotTaken => _group.Inbox.IsClosed ? RefusalReason.ShuttingDown : RefusalReason.Overloaded;
+    private RefusalReason InboxRejection =>
+        _group.Inbox.IsClosed ? RefusalReason.ShuttingDown : RefusalReason.Overloaded;
 
     // The clock of an idle member lags, and counting from it would shorten the timeout.
     private long DeadlineIn(int ticks)
@@ -414,16 +415,18 @@ public sealed partial class Member : IDisposable
         else if (Raft.Last == NodeStarter.FirstId && _startsFromSnapshot)
         {
             using var view = OpenView();
-            logger.BeginsRestored(identity.Name, identity.ClusterId.ToString("x32"), WithWhom(), view.Revision.Value);
+            logger.BeginsRestored(
+                identity.Name, identity.ClusterId.ToString("x32"), DescribePeers(), view.Revision.Value);
         }
         else if (Raft.Last.Index <= LogIndex.Zero.Next)
         {
-            logger.Begins(identity.Name, identity.ClusterId.ToString("x32"), WithWhom());
+            logger.Begins(identity.Name, identity.ClusterId.ToString("x32"), DescribePeers());
         }
         else
         {
             logger.GoesOn(
-                identity.Name, identity.ClusterId.ToString("x32"), WithWhom(), Raft.Last.Index, Raft.HardState.Term);
+                identity.Name, identity.ClusterId.ToString("x32"), DescribePeers(), Raft.Last.Index,
+                Raft.HardState.Term);
         }
 
         if (_options.InMemory)
@@ -443,7 +446,7 @@ public sealed partial class Member : IDisposable
     }
 
     // Describes this member's peers. The member list is still empty on a member that has just joined.
-    private string WithWhom()
+    private string DescribePeers()
     {
         var members = _group.MembershipState.Roster.Members.Where(static member => !member.IsAnnounced).ToArray();
         var others = members.Where(member => member.Id != Self).Select(static member => $"\"{member.Name}\"");

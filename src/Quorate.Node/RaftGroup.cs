@@ -91,13 +91,13 @@ internal sealed class RaftGroup : IDisposable
         Apply = new ApplyLoop(_context, waiters, state, checkpoints, snapshots, ranges, Watches) { Leases = Leases };
         Repairer.Progressed = Apply.Retry;
 
-        // Create the node loop's components in dependency order, then the loop. cameBack is true if the node was
+        // Create the node loop's components in dependency order, then the loop. wasMember is true if the node was
         // already a member at startup, so the member list may have an old address for it. This can happen even while
         // bootstrapping a cluster of several voters: the address may change before the node first contacts them.
-        var cameBack = core.Last.Index > LogIndex.Zero
+        var wasMember = core.Last.Index > LogIndex.Zero
             && (!start.IsFirstStart || core.Config.Config.Voters.Length > 1);
         var queue = new ChangeQueue(_context, view, waiters.Proposals, hub, link, membership, process.Seams.Random);
-        var reconciler = new MemberReconciler(_context, view, queue, hub, process.Notes, membership, cameBack);
+        var reconciler = new MemberReconciler(_context, view, queue, hub, process.Notes, membership, wasMember);
         var entries = new EntryRecords(_context, view);
         Membership = new Membership(_context, view, membership, Status, Bootstrap, link, queue, reconciler);
         var executor = new SpaceExecutor(_context, process.Logger);

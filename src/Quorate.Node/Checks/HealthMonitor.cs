@@ -26,7 +26,7 @@ internal sealed class HealthMonitor(
 {
     private const int RoundsRemembered = 6;
     private readonly int _roundTicks = Math.Max(1, context.Options.ElectionTicks / 2);
-    private readonly List<(Vitals Vitals, long Tick)> _heard = [];
+    private readonly List<(Vitals Vitals, long Tick)> _reports = [];
     private readonly AlarmController _alarms = new(context, logger);
     private readonly DamagePolicy _damage = new(context, core, repairer);
     private IReadOnlyList<Alarm> _reportedAlarms = [];
@@ -82,10 +82,10 @@ internal sealed class HealthMonitor(
             _extraTick = 0;
         }
 
-        _heard.RemoveAll(known => known.Vitals.Member == vitals.Member);
+        _reports.RemoveAll(known => known.Vitals.Member == vitals.Member);
         if (core.Config.Config.Contains(vitals.Member))
         {
-            _heard.Add((vitals, context.Clock.Now));
+            _reports.Add((vitals, context.Clock.Now));
             Preference.OnVitals(vitals);
             Progress.OnVitals(vitals);
         }
@@ -114,7 +114,7 @@ internal sealed class HealthMonitor(
         RunRoundIfDue(proposals);
     }
 
-    private Vitals? VitalsOf(NodeId member) => _heard.Find(known => known.Vitals.Member == member).Vitals;
+    private Vitals? VitalsOf(NodeId member) => _reports.Find(known => known.Vitals.Member == member).Vitals;
 
     private void RunRoundIfDue(Queue<ProposalRequest> proposals)
     {
@@ -139,11 +139,11 @@ internal sealed class HealthMonitor(
 
         (_extraTick, _wasShortOfSpace) = (long.MaxValue, Space.Disk.IsShort);
         var config = core.Config.Config;
-        _heard.RemoveAll(known =>
+        _reports.RemoveAll(known =>
             now - known.Tick > RoundsRemembered * _roundTicks || !config.Contains(known.Vitals.Member));
         using var view = state.OpenView();
         var own = ComputeVitals(view);
-        var cluster = new ClusterVitals(config, [own, .. _heard.Select(static known => known.Vitals)]);
+        var cluster = new ClusterVitals(config, [own, .. _reports.Select(static known => known.Vitals)]);
         if (_corruption is null && !isExtra
             && (scrubber.Change ?? cluster.FindOutvoted(own) ?? _damage.Check(cluster)) is { } finding)
         {

@@ -172,9 +172,9 @@ internal sealed class Scrubber : IDisposable
         var next = _progress.Next;
         if (next == 0)
         {
-            var (run, last) = Look(view => (new RecordAudit(view, _audit), view.Revision.Value));
+            var (run, last) = WithView(view => (new RecordAudit(view, _audit), view.Revision.Value));
             _progress = _progress with { Last = last };
-            while (TryRead(() => Look(view => run.Step(view, _options.ScrubStepBytes))))
+            while (TryRead(() => WithView(view => run.Step(view, _options.ScrubStepBytes))))
             {
                 yield return run.Next;
             }
@@ -227,7 +227,7 @@ internal sealed class Scrubber : IDisposable
     // Verifies the files on disk. It checks only applied data, which can be rewritten from memory if it is damaged.
     private IEnumerable<long> VerifyFiles()
     {
-        var applied = Look(static view => new LogIndex(view.Applied.Index));
+        var applied = WithView(static view => new LogIndex(view.Applied.Index));
         if (_snapshots.List().FirstOrDefault(snapshot => snapshot.Last.Index <= applied) is { } newest)
         {
             using var reader = Read(newest, () => _snapshots.Open(newest.Last));
@@ -242,7 +242,7 @@ internal sealed class Scrubber : IDisposable
             yield return pause;
         }
 
-        for (var done = LogIndex.Zero; done < applied; done = ReadLogBehind(done, applied))
+        for (var done = LogIndex.Zero; done < applied; done = ReadLogAfter(done, applied))
         {
             yield return 1;
         }
@@ -342,7 +342,7 @@ internal sealed class Scrubber : IDisposable
     }
 
     // Returns the index up to which the log has been checked.
-    private LogIndex ReadLogBehind(LogIndex done, LogIndex last)
+    private LogIndex ReadLogAfter(LogIndex done, LogIndex last)
     {
         done = LogIndex.Max(done, LogIndex.Max(_log.Before.Index, _log.DamagedUpTo));
         var range = new EntryRange(done.Next, LogIndex.Min(done + LogStepEntries, last));
@@ -359,7 +359,7 @@ internal sealed class Scrubber : IDisposable
         }
     }
 
-    private T Look<T>(Func<ReadView, T> look)
+    private T WithView<T>(Func<ReadView, T> look)
     {
         using var view = _state.OpenView();
         return look(view);

@@ -37,31 +37,31 @@ internal sealed class StateInUse(StateMachine machine) : IDisposable
     /// The store's latest state that is visible to readers. Use it only to read the replicated tables. To read keys,
     /// open a read view, which keeps their memory from being freed.
     /// </summary>
-    public StoreRoot Root => Machine.Board.CurrentOrNull ?? Look(static store => store.Board.Current);
+    public StoreRoot Root => Machine.Board.CurrentOrNull ?? WithMachine(static store => store.Board.Current);
 
     /// <summary>The replicated table of cluster members.</summary>
-    public MemberTable Members => Look(static store => store.Members);
+    public MemberTable Members => WithMachine(static store => store.Members);
 
     /// <summary>
     /// The replicated claims of open transactions: pins, which block compaction, and key reservations, which block
     /// other writers.
     /// </summary>
-    public ClaimTable Claims => Look(static store => store.Claims);
+    public ClaimTable Claims => WithMachine(static store => store.Claims);
 
     /// <summary>The cluster's feature level, as applied on this member.</summary>
     public uint FeatureLevel => Root.FeatureLevel;
 
     /// <summary>The store's revision, and that of its last compaction.</summary>
     public (Revision Current, Revision Compact) Revisions =>
-        Look(static store => (store.CurrentRevision, store.Board.Current.LastCompaction));
+        WithMachine(static store => (store.CurrentRevision, store.Board.Current.LastCompaction));
 
     /// <summary>Whether a write or a compaction has been applied, or a user or role exists.</summary>
-    public bool HoldsData => Look(static store =>
+    public bool HoldsData => WithMachine(static store =>
         store.CurrentRevision != FirstRevision || store.CompactRevision != Revision.NeverCompacted
         || !store.Board.Current.Tables.Auth.IsEmpty);
 
     /// <summary>Opens a read view of the current state, which the caller must dispose. Thread-safe.</summary>
-    public ReadView OpenView() => Look(static store => store.OpenView());
+    public ReadView OpenView() => WithMachine(static store => store.OpenView());
 
     /// <summary>Whether the cluster's feature level allows a command; see <see cref="StateMachine.Allows"/>.</summary>
     public bool Allows(ReadOnlySpan<byte> encodedCommand)
@@ -91,7 +91,7 @@ internal sealed class StateInUse(StateMachine machine) : IDisposable
     /// <inheritdoc/>
     public void Dispose() => _machine.Dispose();
 
-    private T Look<T>(Func<StateMachine, T> look)
+    private T WithMachine<T>(Func<StateMachine, T> look)
     {
         while (true)
         {

@@ -26,7 +26,7 @@ internal sealed class StatusPublisher(RaftStatus first)
         {
             foreach (var waiter in _waiters)
             {
-                waiter.Look();
+                waiter.CompleteIfMet();
             }
         }
 
@@ -75,7 +75,7 @@ internal sealed class StatusPublisher(RaftStatus first)
 
         public Task Task => _seen.Task;
 
-        public void Look()
+        public void CompleteIfMet()
         {
             if (!_seen.Task.IsCompleted && holds())
             {

@@ -245,7 +245,7 @@ public sealed partial class NodeHost : IHostedMember, IDisposable
         if (IsLeaving(member))
         {
             // An identity change is already in progress, so the member's status cannot be relied on.
-            waiter.Completed(WhyNot(member));
+            waiter.Completed(ExplainRejection(member));
             return;
         }
 
@@ -260,7 +260,7 @@ public sealed partial class NodeHost : IHostedMember, IDisposable
         {
             if (!holdsNothing)
             {
-                waiter.Completed(WhyNot(member));
+                waiter.Completed(ExplainRejection(member));
             }
             else if (!TryPend(new PendingStep(step, waiter)))
             {
@@ -374,7 +374,7 @@ public sealed partial class NodeHost : IHostedMember, IDisposable
 
     private bool IsLeaving(Member member) => _hasFailed || IsReplaced(member);
 
-    private ChangeOutcome WhyNot(Member member)
+    private ChangeOutcome ExplainRejection(Member member)
     {
         lock (_gate)
         {

@@ -8,13 +8,13 @@ namespace Quorate.Node;
 /// <summary>The only place that turns a group's events into log messages and metrics.</summary>
 internal sealed class GroupLogger(ILogger logger, NodeMetrics metrics, IReadOnlyList<MemberInfo> members)
 {
-    private readonly Dictionary<NodeId, string> _met = [];
+    private readonly Dictionary<NodeId, string> _handshakeNames = [];
     private Term _askedBefore;
     private string? _lastLeader;
     private LogIndex _reportedConfig;
     private string _reportedMembers = "";
     private Roster _reportedRoster = Roster.Empty;
-    private bool _handsOver;
+    private bool _isTransferring;
     private string _rejectedSnapshot = "";
 
     /// <summary>The members, for looking up names.</summary>
@@ -24,10 +24,10 @@ internal sealed class GroupLogger(ILogger logger, NodeMetrics metrics, IReadOnly
     public void Begin(ConfigEntry entry) => RememberLogged(entry, Describe(entry.Config), Roster.Of(entry.Config));
 
     /// <summary>Remembers the name from a peer's handshake, which may not be in the configuration yet.</summary>
-    public void Met(NodeId id, string name) => _met[id] = name;
+    public void RememberName(NodeId id, string name) => _handshakeNames[id] = name;
 
     /// <summary>Forgets the name that a peer sent in its handshake. Called when the peer disconnects.</summary>
-    public void Parted(NodeId id) => _met.Remove(id);
+    public void ForgetName(NodeId id) => _handshakeNames.Remove(id);
 
     /// <summary>Logs that the leader is correcting revision timestamps that are this far in the future.</summary>
     public void CorrectingStamps(long seconds) => logger.CorrectingStamps(seconds);
@@ -47,8 +47,8 @@ internal sealed class GroupLogger(ILogger logger, NodeMetrics metrics, IReadOnly
                 _lastLeader = NameOf(followed.Leader);
                 logger.BecameFollower(_lastLeader, followed.Term);
                 return true;
-            case RaftFact.SteppedDown { From: RaftRole.Leader } down when _handsOver:
-                _handsOver = false;
+            case RaftFact.SteppedDown { From: RaftRole.Leader } down when _isTransferring:
+                _isTransferring = false;
                 logger.HandedOver(down.Term);
                 return true;
             case RaftFact.SteppedDown { From: RaftRole.Leader } down:
@@ -71,11 +71,11 @@ internal sealed class GroupLogger(ILogger logger, NodeMetrics metrics, IReadOnly
                 LogQuietly(fact);
                 return true;
             case RaftFact.TransferStarted transfer:
-                _handsOver = true;
+                _isTransferring = true;
                 logger.HandsOver(NameOf(transfer.To));
                 return true;
             case RaftFact.TransferAbandoned transfer:
-                _handsOver = false;
+                _isTransferring = false;
                 logger.KeepsLeadership(NameOf(transfer.To), CoreText.Of(transfer.Because, FindName));
                 return true;
             case RaftFact.LogTruncated cut:
@@ -247,6 +247,6 @@ internal sealed class GroupLogger(ILogger logger, NodeMetrics metrics, IReadOnly
             }
         }
 
-        return _met.GetValueOrDefault(id);
+        return _handshakeNames.GetValueOrDefault(id);
     }
 }

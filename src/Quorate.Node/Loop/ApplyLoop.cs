@@ -37,7 +37,7 @@ internal sealed class ApplyLoop : IApplySink, IDisposable
     private CommittedEntry[] _entries = new CommittedEntry[64];
     private ApplyResult[] _results = new ApplyResult[64];
     private SnapshotInstaller? _installer;
-    private LogIndex _passedOver;
+    private LogIndex _skippedUpTo;
     private long _queuedBytes;
     private long _uncompactedBytes;
     private bool _compacting;
@@ -236,8 +236,8 @@ internal sealed class ApplyLoop : IApplySink, IDisposable
 
         if (work.Snapshot is { } snapshot)
         {
-            Invariant.Holds(snapshot.Last.Index >= _passedOver, "what was passed over is in the snapshot that comes");
-            _passedOver = LogIndex.Zero;
+            Invariant.Holds(snapshot.Last.Index >= _skippedUpTo, "what was passed over is in the snapshot that comes");
+            _skippedUpTo = LogIndex.Zero;
             _installer = _snapshots.BeginInstall(snapshot);
             if (_state.Machine.Stats.NativeBytes >= _context.Options.UnloadBeforeInstallBytes)
             {
@@ -270,7 +270,7 @@ internal sealed class ApplyLoop : IApplySink, IDisposable
             // If a snapshot is queued, skip the stalled batch, because the snapshot includes its entries.
             if (_queue.Any(static later => later.Snapshot is not null))
             {
-                _passedOver = _stalled.Range.Last;
+                _skippedUpTo = _stalled.Range.Last;
             }
 
             _isRetryDue = false;
@@ -298,7 +298,7 @@ internal sealed class ApplyLoop : IApplySink, IDisposable
         var began = _context.Metrics.Now;
         if (FindRecords(batch) is not { } records)
         {
-            PassOver(batch);
+            Skip(batch);
             return;
         }
 
@@ -405,7 +405,7 @@ internal sealed class ApplyLoop : IApplySink, IDisposable
     // earlier batch was skipped. A snapshot that covers the skipped entries will follow.
     private List<ReadOnlyMemory<byte>>? FindRecords(ApplyBatch batch)
     {
-        if (_passedOver != LogIndex.Zero)
+        if (_skippedUpTo != LogIndex.Zero)
         {
             return null;
         }
@@ -419,9 +419,9 @@ internal sealed class ApplyLoop : IApplySink, IDisposable
         return _log.TryReadAll(batch.Range, _read) ? _read : null;
     }
 
-    private void PassOver(ApplyBatch batch)
+    private void Skip(ApplyBatch batch)
     {
-        _passedOver = batch.Range.Last;
+        _skippedUpTo = batch.Range.Last;
         var number = batch.Number;
         Recycle(batch);
         _context.Inbox.PostApplied(LogIndex.Zero, number);

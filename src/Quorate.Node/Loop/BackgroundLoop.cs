@@ -16,7 +16,7 @@ internal sealed class BackgroundLoop(
 {
     private readonly BackOff _noteBackOff = new(electionTicks);
     private readonly Lock _gate = new();
-    private readonly Queue<(PeerNote Note, Inbox Told)> _notes = new();
+    private readonly Queue<(PeerNote Note, Inbox Callback)> _notes = new();
     private GroupBackground[] _groups = [];
     private RoundRobin? _kinds;
     private bool _preparing = true;
@@ -51,7 +51,7 @@ internal sealed class BackgroundLoop(
     public void Wake() => Signal?.Invoke();
 
     /// <summary>
-    /// Queues a write that records the id of a peer's data directory. Notifies <c>told</c> when the write is durable.
+    /// Queues a write that records the id of a peer's data directory. Notifies <c>callback</c> when it is durable.
     /// </summary>
     public void Note(PeerNote note, Inbox callback)
     {
@@ -109,7 +109,7 @@ internal sealed class BackgroundLoop(
 
     private bool StepNote()
     {
-        (PeerNote Note, Inbox Told) next;
+        (PeerNote Note, Inbox Callback) next;
         lock (_gate)
         {
             if (!HasNote)
@@ -123,18 +123,18 @@ internal sealed class BackgroundLoop(
         try
         {
             directory.NotePeer(next.Note);
-            next.Told.Post(new NodeInput.PeerNoted(next.Note.Member));
+            next.Callback.Post(new NodeInput.PeerNoted(next.Note.Member));
             _noteBackOff.Succeeded();
         }
         catch (DiskFullException full)
         {
-            PutOff(next, full);
+            RetryLater(next, full);
         }
 
         return true;
     }
 
-    private void PutOff((PeerNote Note, Inbox Told) note, DiskFullException full)
+    private void RetryLater((PeerNote Note, Inbox Callback) note, DiskFullException full)
     {
         lock (_gate)
         {

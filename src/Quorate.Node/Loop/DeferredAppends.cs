@@ -10,10 +10,10 @@ internal sealed class DeferredAppends(GroupContext context, ApplyLoop apply)
     private long _bytes;
 
     /// <summary>Whether incoming appends must be deferred.</summary>
-    public bool ArePutOff => apply.IsBehind;
+    public bool MustDefer => apply.IsBehind;
 
     /// <summary>Defers an append. If the per-peer limit is exceeded it is dropped, and the leader resends it.</summary>
-    public void PutOff(ArrivedFrame frame)
+    public void Defer(ArrivedFrame frame)
     {
         if (_frames.Count > 0 && _bytes + frame.Length > context.Options.PeerBytesMax)
         {
@@ -32,7 +32,7 @@ internal sealed class DeferredAppends(GroupContext context, ApplyLoop apply)
     public bool TryTake(out ArrivedFrame frame)
     {
         frame = default;
-        if (_frames.Count == 0 || ArePutOff)
+        if (_frames.Count == 0 || MustDefer)
         {
             return false;
         }

@@ -49,7 +49,7 @@ internal sealed partial class NodeLoop
                 _ready.Appends.OnReadEnded();
                 break;
             case NodeInput.LinkUp up:
-                _context.Facts.Met(up.Peer, up.Name);
+                _context.Facts.RememberName(up.Peer, up.Name);
                 _core.PeerReturned(up.Peer);
                 break;
             case NodeInput.LinkDown down:
@@ -131,7 +131,7 @@ internal sealed partial class NodeLoop
 
         var isAlone = _core.Config.Config.Voters.Length == 1 && _context.Options.SnapshotsRetained > 1;
         var usual = _core.SpareCatchingUp(
-            KeepSomeUpTo(isAlone ? taken.Before : last, options.KeepEntries, options.SnapshotLogBytes),
+            TrimIndexKeeping(isAlone ? taken.Before : last, options.KeepEntries, options.SnapshotLogBytes),
             Math.Max(_context.Options.SnapshotLogBytes, taken.Bytes),
             absentBytesMax: taken.Bytes > _context.Options.SnapshotLogBytes
                 ? Math.Min(taken.Bytes / AbsentShare, AbsentBytesMax)
@@ -141,7 +141,7 @@ internal sealed partial class NodeLoop
         upTo = LogIndex.Max(upTo, _core.SpareCatchingUp(purged, Math.Max(options.SnapshotLogBytes, taken.Bytes)));
         if (taken.Pressure != DiskPressure.None)
         {
-            upTo = LogIndex.Max(upTo, KeepFewUpTo(last, taken.Pressure));
+            upTo = LogIndex.Max(upTo, TrimIndexUnderPressure(last, taken.Pressure));
         }
 
         _core.TrimPrefix(upTo, taken.Metadata);
@@ -151,14 +151,14 @@ internal sealed partial class NodeLoop
     // Returns the index to trim the log up to when disk space is low. Unless the disk is full, a few entries are kept,
     // so that a slow follower, which may also be low on space, does not need a snapshot. The kept entries are limited
     // by count as well as size, because even a tiny entry may take a whole WAL block.
-    private LogIndex KeepFewUpTo(LogIndex last, DiskPressure pressure)
+    private LogIndex TrimIndexUnderPressure(LogIndex last, DiskPressure pressure)
     {
         var upTo = last;
         if (pressure != DiskPressure.Full)
         {
             var bytesMax = _context.Options.SegmentBytes / 4;
             var entriesMax = bytesMax / FrameHeader.BlockMax;
-            upTo = KeepSomeUpTo(last, entriesMax, bytesMax);
+            upTo = TrimIndexKeeping(last, entriesMax, bytesMax);
             upTo = _core.SpareCatchingUp(upTo, _context.Options.SnapshotLogBytes, bytesMax);
         }
 
@@ -166,7 +166,7 @@ internal sealed partial class NodeLoop
     }
 
     // Returns the index to trim up to, keeping a limited number and size of entries for slow followers.
-    private LogIndex KeepSomeUpTo(LogIndex last, long entriesMax, long bytesMax)
+    private LogIndex TrimIndexKeeping(LogIndex last, long entriesMax, long bytesMax)
     {
         var (upTo, bytes) = (last, 0L);
         while (upTo >= _core.First && last - upTo < entriesMax)
@@ -212,7 +212,7 @@ internal sealed partial class NodeLoop
 
     private void OnLinkDown(NodeInput.LinkDown down)
     {
-        _context.Facts.Parted(down.Peer);
+        _context.Facts.ForgetName(down.Peer);
         _health.Preference.OnLinkDown(down.Peer);
         _core.PeerUnreachable(down.Peer);
         if (down.Rejected && _core.Leader == down.Peer)

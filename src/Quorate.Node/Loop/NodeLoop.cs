@@ -20,7 +20,7 @@ internal sealed partial class NodeLoop
     private readonly Membership _membership;
     private readonly InternalProposals _own;
     private readonly ReadyExecutor _ready;
-    private readonly DeferredAppends _late;
+    private readonly DeferredAppends _deferred;
     private readonly GroupWriter _log;
     private readonly GroupLink _link;
     private readonly GroupBackground _background;
@@ -31,7 +31,7 @@ internal sealed partial class NodeLoop
 
     public NodeLoop(
         GroupContext context, RaftCore core, EntryRecords entries, RequestRouter requests, Membership membership,
-        InternalProposals own, ReadyExecutor ready, DeferredAppends late, GroupWriter log, GroupLink link,
+        InternalProposals own, ReadyExecutor ready, DeferredAppends deferred, GroupWriter log, GroupLink link,
         GroupBackground background, HealthMonitor health)
     {
         _context = context;
@@ -41,7 +41,7 @@ internal sealed partial class NodeLoop
         _membership = membership;
         _own = own;
         _ready = ready;
-        _late = late;
+        _deferred = deferred;
         _log = log;
         _link = link;
         _background = background;
@@ -207,9 +207,9 @@ internal sealed partial class NodeLoop
 
     private void TakeFrames()
     {
-        while (_late.TryTake(out var late))
+        while (_deferred.TryTake(out var deferred))
         {
-            TakeFrame(late);
+            TakeFrame(deferred);
         }
 
         foreach (var frame in _turn.Frames)
@@ -238,9 +238,9 @@ internal sealed partial class NodeLoop
                 _health.Progress.OnHeartbeatIgnored();
             }
         }
-        else if (arrived.Message is Message.AppendRequest && _late.ArePutOff)
+        else if (arrived.Message is Message.AppendRequest && _deferred.MustDefer)
         {
-            _late.PutOff(frame);
+            _deferred.Defer(frame);
             return;
         }
         else if (frame.IsRejected)

@@ -128,7 +128,7 @@ internal sealed class RequestRouter
             return false;
         }
 
-        var rejection = _membership.WhyNoReads;
+        var rejection = _membership.ReadRejection;
         if (rejection is null && _waiters.Reads.TryBegin(asked, out question))
         {
             return true;
@@ -214,7 +214,7 @@ internal sealed class RequestRouter
 
     private RefusalReason? ValidateBeforeProposing(in ProposalRequest proposal)
     {
-        if (_membership.WhyNoProposals is { } why)
+        if (_membership.ProposalRejection is { } why)
         {
             return why;
         }

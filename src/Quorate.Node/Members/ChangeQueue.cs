@@ -166,7 +166,7 @@ internal sealed class ChangeQueue
                 return new ConfigProposal(pending.Proposal, target, pending.Force);
             }
 
-            GoOnBehind(pending);
+            AdvancePast(pending);
         }
 
         _at = 0;
@@ -201,7 +201,7 @@ internal sealed class ChangeQueue
         }
 
         _proposed = null;
-        GoOnBehind(pending);
+        AdvancePast(pending);
     }
 
     /// <summary>Rejects all queued changes.</summary>
@@ -246,7 +246,7 @@ internal sealed class ChangeQueue
 
     // Advances the queue position (_at) past the given change. If that change was just removed from the queue, the
     // position already points to the next one.
-    private void GoOnBehind(PendingChange pending)
+    private void AdvancePast(PendingChange pending)
     {
         if (_at < _waiting.Count && ReferenceEquals(_waiting[_at], pending))
         {
@@ -274,13 +274,13 @@ internal sealed class ChangeQueue
         }
         else
         {
-            PassOn(pending);
+            Forward(pending);
         }
 
         return null;
     }
 
-    private void PassOn(PendingChange pending)
+    private void Forward(PendingChange pending)
     {
         if (_context.Identity.ClusterId == UInt128.Zero)
         {
@@ -302,7 +302,7 @@ internal sealed class ChangeQueue
                 _hub.Hint(moved.Member, moved.PeerUrls);
             }
         }
-        else if (IsFirstToPassOn(pending)
+        else if (IsFirstToForward(pending)
             && _link.SendChange(_core.Leader, pending.ToRequest(MsOf(pending.DeadlineTick - Now))))
         {
             // The leader may now commit the change, so this queue must no longer reject it. The outcome comes from the
@@ -314,7 +314,7 @@ internal sealed class ChangeQueue
 
     // Whether this is the oldest queued change from a local caller. Only that one may be forwarded, because the leader
     // drops changes that arrive out of order. If a full send buffer delays it, the later changes wait too.
-    private bool IsFirstToPassOn(PendingChange pending) => _waiting.Find(other => other.Asker == Self) == pending;
+    private bool IsFirstToForward(PendingChange pending) => _waiting.Find(other => other.Asker == Self) == pending;
 
     private ClusterConfig? Lead(PendingChange pending)
     {

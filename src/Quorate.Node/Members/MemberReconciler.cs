@@ -22,7 +22,7 @@ internal sealed class MemberReconciler
     private readonly PeerHub _hub;
     private readonly PeerNotes _notes;
     private readonly MembershipState _membership;
-    private readonly bool _cameBack;
+    private readonly bool _wasMember;
     private readonly List<(ulong Token, NodeId Member, string Url)> _contacts = [];
     private readonly Queue<(NodeId Member, string Url, PeerHello Found)> _responses = new();
     private readonly List<(NodeId Member, string Words)> _rejectedContacts = [];
@@ -40,10 +40,10 @@ internal sealed class MemberReconciler
     /// <param name="hub">Probes addresses.</param>
     /// <param name="notes">The known directory ids of the peers.</param>
     /// <param name="membership">Provides the current members.</param>
-    /// <param name="cameBack">Whether the node was already a member at startup, rather than newly added.</param>
+    /// <param name="wasMember">Whether the node was already a member at startup, rather than newly added.</param>
     public MemberReconciler(
         GroupContext context, CoreView core, ChangeQueue queue, PeerHub hub, PeerNotes notes,
-        MembershipState membership, bool cameBack)
+        MembershipState membership, bool wasMember)
     {
         _context = context;
         _core = core;
@@ -51,7 +51,7 @@ internal sealed class MemberReconciler
         _hub = hub;
         _notes = notes;
         _membership = membership;
-        _cameBack = cameBack;
+        _wasMember = wasMember;
     }
 
     private bool Leads => _core.Leader == _context.Self;
@@ -208,7 +208,7 @@ internal sealed class MemberReconciler
     private void AskForOwnAddress()
     {
         var urls = _context.Options.AdvertisePeerUrls;
-        if (!_cameBack || urls.Count == 0 || _context.Options.AdvertisedIsAssumed
+        if (!_wasMember || urls.Count == 0 || _context.Options.AdvertisedIsAssumed
             || _core.Leader == NodeId.None || _membership.Roster.Find(_context.Self) is not { } self)
         {
             return;

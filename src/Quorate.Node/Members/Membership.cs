@@ -9,9 +9,9 @@ namespace Quorate.Node;
 internal sealed class Membership
 {
     private const string LeavingWords = "this node is joining a different cluster";
-    private const string WentBackWords = "this node has lost writes that it had acknowledged; use another member";
-    private const string CorruptWords = "this node's state is corrupt; use another member";
-    private const string MissingWords = "this node's files were deleted or replaced; use another member";
+    private const string WentBackMessage = "this node has lost writes that it had acknowledged; use another member";
+    private const string CorruptMessage = "this node's state is corrupt; use another member";
+    private const string MissingMessage = "this node's files were deleted or replaced; use another member";
     private const string StoppingWords = "this node is stopping";
     private readonly GroupContext _context;
     private readonly CoreView _core;
@@ -62,14 +62,14 @@ internal sealed class Membership
     public bool TakesPart => _bootstrap.IsOver && !_wentBack && !_isWithdrawn;
 
     /// <summary>The reason to reject proposals, or null if they are accepted.</summary>
-    public RefusalReason? WhyNoProposals =>
+    public RefusalReason? ProposalRejection =>
         !TakesPart ? RefusalReason.NoLeader
         : _identityChange.IsUnderWay ? RefusalReason.Joining
         : _isSilent ? RefusalReason.Removed
         : null;
 
     /// <summary>The reason to reject reads, or null if they are accepted.</summary>
-    public RefusalReason? WhyNoReads =>
+    public RefusalReason? ReadRejection =>
         _isSilent ? RefusalReason.Removed
         : !TakesPart ? RefusalReason.NoLeader
         : null;
@@ -78,9 +78,9 @@ internal sealed class Membership
     public bool HasLeft => _isSilent && _core.AppliedIndex >= _core.Commit;
 
     /// <summary>Whether this node participates in Raft and no membership change is pending.</summary>
-    public bool IsIdle => WhyNoProposals is null && _queue.IsEmpty && !_core.IsChanging;
+    public bool IsIdle => ProposalRejection is null && _queue.IsEmpty && !_core.IsChanging;
 
-    private string WithdrawnWords => _isCorrupt ? CorruptWords : MissingWords;
+    private string WithdrawnMessage => _isCorrupt ? CorruptMessage : MissingMessage;
 
     // Whether the node has no data, still has its initial configuration, and is not adding a member.
     private bool IsEmpty => _core.Config.Index <= LogIndex.Zero.Next && !_queue.IsInviting && !_membership.HoldsData;
@@ -106,7 +106,7 @@ internal sealed class Membership
         }
         else if (_wentBack || _isWithdrawn)
         {
-            var words = _wentBack ? WentBackWords : WithdrawnWords;
+            var words = _wentBack ? WentBackMessage : WithdrawnMessage;
             _context.Completions.Add(asked.Waiter, ChangeOutcome.NotDone(ChangeRefusal.NoLeader, words));
         }
         else
@@ -189,7 +189,7 @@ internal sealed class Membership
 
         _wentBack = true;
         _context.Facts.WentBack(_context.Identity.Name, _context.Options);
-        _queue.RejectAll(ChangeRefusal.NoLeader, WentBackWords);
+        _queue.RejectAll(ChangeRefusal.NoLeader, WentBackMessage);
         PublishStatus();
         _link.MeetAgain();
     }
@@ -201,7 +201,7 @@ internal sealed class Membership
     public void Withdraw(bool isCorrupt)
     {
         (_isWithdrawn, _isCorrupt) = (true, _isCorrupt || isCorrupt);
-        _queue.RejectAll(ChangeRefusal.NoLeader, WithdrawnWords);
+        _queue.RejectAll(ChangeRefusal.NoLeader, WithdrawnMessage);
         _transfers.Stop();
     }
 

@@ -8,13 +8,13 @@ internal readonly record struct HandshakeRejection(RefusedBecause Because, strin
     public const int WordsBytesMax = 1024;
 
     /// <summary>Whether the dialer reached the wrong node, which means that the address is out of date.</summary>
-    public bool IsOfAnother => Because is RefusedBecause.Misdirected or RefusedBecause.SelfSent;
+    public bool IsFromWrongNode => Because is RefusedBecause.Misdirected or RefusedBecause.SelfSent;
 
     /// <summary>
     /// Whether the rejection is usually temporary, as while a node is joining. It is then treated like an unreachable
     /// peer: the dialer logs it only if it persists.
     /// </summary>
-    public bool MayPass => IsOfAnother
+    public bool MayPass => IsFromWrongNode
         || Because is RefusedBecause.Joining or RefusedBecause.Unconfigured or RefusedBecause.EarlierProcess;
 
     /// <summary>

@@ -75,7 +75,7 @@ internal static class HandshakeValidator
         var isForUs = other.IsInvitation && other.ClusterId != UInt128.Zero
             && other.ExpectedDirectory == own.DirectoryId;
         if (other.ClusterId == own.ClusterId && own.ClusterId != UInt128.Zero
-            && !(isForUs && IsWantedAsAnother(own, other)))
+            && !(isForUs && IsExpectedUnderNewId(own, other)))
         {
             return null;
         }
@@ -118,7 +118,7 @@ internal static class HandshakeValidator
     // Whether the peer wants this node to join under a new member id. A node that lost its data directory and restarts
     // with its old flags still claims its old id. Until it has participated in Raft, the cluster may add it under a new
     // id to replace the old member.
-    private static bool IsWantedAsAnother(PeerHello own, PeerHello other) =>
+    private static bool IsExpectedUnderNewId(PeerHello own, PeerHello other) =>
         own.State == NodeState.FirstStart && other.Expected != own.Member;
 
     private static HandshakeRejection? CheckIdentity(
@@ -156,18 +156,18 @@ internal static class HandshakeValidator
         {
             return Reject(
                 RefusedBecause.OtherDirectory,
-                $"{ComeBack(own)}; {other} expects directory {other.ExpectedDirectory:x32}, but found {own}");
+                $"{RejoinInstructions(own)}; {other} expects directory {other.ExpectedDirectory:x32}, but found {own}");
         }
 
         return knownDirectory is { } known && known != other.DirectoryId
             ? Reject(
                 RefusedBecause.OtherDirectory,
-                $"{ComeBack(other)}; {own} expects directory {known:x32}, but found {other}")
+                $"{RejoinInstructions(other)}; {own} expects directory {known:x32}, but found {other}")
             : null;
     }
 
     // Put these rejoin instructions first in a message, because a long message is truncated at its end.
-    private static string ComeBack(PeerHello lost) =>
+    private static string RejoinInstructions(PeerHello lost) =>
         $"\"{lost.Name}\" has lost its data directory and can only rejoin as a new member: "
             + (lost.State == NodeState.Member ? $"{TypedCommand.SetDataAside}; then " : "")
             + $"run `{TypedCommand.Replace(lost.Name, lost.PeerUrls)}` against a current member";

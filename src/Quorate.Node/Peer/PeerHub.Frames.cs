@@ -12,7 +12,7 @@ public sealed partial class PeerHub
     /// Finds the receiver for a frame's Raft group. If the frame's kind or group is unknown, counts the frame as
     /// rejected, notifies the peer and returns null.
     /// </summary>
-    internal IGroupSink? FindTaker(PeerSession session, PeerFrameKind kind, ReadOnlySpan<byte> body)
+    internal IGroupSink? FindAcceptingGroup(PeerSession session, PeerFrameKind kind, ReadOnlySpan<byte> body)
     {
         var group = PeerFrame.GroupOf(body);
         if (!Enum.IsDefined(kind))

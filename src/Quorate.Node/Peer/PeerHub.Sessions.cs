@@ -93,7 +93,7 @@ public sealed partial class PeerHub
 
     /// <summary>
     /// Rejects a peer that has lost acknowledged writes. <c>known</c> holds the terms and log indexes that the peer had
-    /// reported as durable before we sent our Hello. <c>told</c> holds those that it reports now.
+    /// reported as durable before we sent our Hello. <c>reported</c> holds those that it reports now.
     /// </summary>
     internal HandshakeRejection? CheckPromises(PeerSession session, Promise[] known, Promise[] reported) =>
         session.Hello is { Damaged: false } hello && Promises.FindBroken(known, reported) is not null
@@ -151,7 +151,7 @@ public sealed partial class PeerHub
             older = link.Enter(session, hello);
             session.Heard = link.Promises;
             session.Figures = link.Output.Figures;
-            link.Trouble.Clear();
+            link.DialFailures.Clear();
             link.FailedDial = null;
             link.IsLossOpen = true;
             comparesTiming = !link.TimingWasCompared;
@@ -323,7 +323,7 @@ public sealed partial class PeerHub
         }
 
         return session.IsDialed && !rejection.IsOfMember
-            ? dialed?.Trouble.IsNewRejection(rejection.Because) ?? false
+            ? dialed?.DialFailures.IsNewRejection(rejection.Because) ?? false
             : _rejections.IsNews(session.Hello!.Member, session.Hello.DirectoryId, rejection.Because);
     }
 
@@ -440,7 +440,7 @@ public sealed partial class PeerHub
         lock (_gate)
         {
             info = link?.Info;
-            if (info is null || link!.IsUp || !link.Trouble.MayLogSilence())
+            if (info is null || link!.IsUp || !link.DialFailures.MayLogSilence())
             {
                 return;
             }

@@ -411,7 +411,7 @@ public sealed partial class PeerHub
         {
             if (!link.IsUp)
             {
-                link.Trouble.Tick();
+                link.DialFailures.Tick();
             }
 
             if (_closed || link.Dialed is not null || link.Info is null || !link.Redial.TickIsDue()

@@ -10,7 +10,7 @@ namespace Quorate.Node;
 /// Two members have up to two connections, one dialed by each. Both are read. Data is sent on the first that came up,
 /// until it closes, so it stays in order. Heartbeats, votes and read confirmations are sent on the other.
 /// </remarks>
-internal sealed class PeerLink(NodeId id, PeerOutput output, RedialTimer redial, DialFailures trouble)
+internal sealed class PeerLink(NodeId id, PeerOutput output, RedialTimer redial, DialFailures dialFailures)
 {
     private const int RejectedFramesMax = 16;
     private const int HintsMax = 8;
@@ -46,7 +46,7 @@ internal sealed class PeerLink(NodeId id, PeerOutput output, RedialTimer redial,
     public ProcessArbiter Arbiter { get; } = new();
 
     /// <summary>Tracks which dial failures have been logged.</summary>
-    public DialFailures Trouble { get; } = trouble;
+    public DialFailures DialFailures { get; } = dialFailures;
 
     /// <summary>The result of the last failed dial; null if none has failed yet.</summary>
     public PeerAway? FailedDial { get; set; }

@@ -21,8 +21,8 @@ internal sealed class PeerSession : IPeerConnectionHandler
     private readonly Lock _gate = new();
     private volatile IPeerConnection? _connection;
     private volatile Phase _phase;
-    private volatile bool _heard;
-    private volatile bool _spoke;
+    private volatile bool _hasReceived;
+    private volatile bool _hasSent;
     private volatile bool _hasEchoed;
     private volatile bool _isMidFrame;
     private volatile int _slowProbes;
@@ -84,7 +84,7 @@ internal sealed class PeerSession : IPeerConnectionHandler
     public bool IsUp => _phase == Phase.Up;
 
     /// <summary>Ticks since data was last received.</summary>
-    public int SilentTicks => _heard ? 0 : _silentTicks;
+    public int SilentTicks => _hasReceived ? 0 : _silentTicks;
 
     /// <summary>
     /// Tracks the terms and log indexes that the peer reports as durable. Set once the handshake has succeeded.
@@ -141,7 +141,7 @@ internal sealed class PeerSession : IPeerConnectionHandler
     /// <inheritdoc/>
     public int Received(ReadOnlySpan<byte> bytes)
     {
-        _heard = true;
+        _hasReceived = true;
         if (_phase == Phase.Redirected)
         {
             return bytes.Length;
@@ -185,14 +185,14 @@ internal sealed class PeerSession : IPeerConnectionHandler
     /// <summary>Sends all of the given frames, or sends none and returns false.</summary>
     public bool TrySend(ReadOnlySpan<byte> frames)
     {
-        _spoke = true;
+        _hasSent = true;
         return _connection is { } connection && connection.TrySend(frames);
     }
 
     /// <summary>Sends low-priority frames; see <see cref="IPeerConnection.TrySendRequest"/>.</summary>
     public bool TrySendRequest(ReadOnlySpan<byte> frames)
     {
-        _spoke = true;
+        _hasSent = true;
         return _connection is { } connection && connection.TrySendRequest(frames);
     }
 
@@ -227,10 +227,10 @@ internal sealed class PeerSession : IPeerConnectionHandler
     private void TickUp()
     {
         UpTicks++;
-        _silentTicks = _heard ? 0 : _silentTicks + 1;
-        _quietTicks = _spoke ? 0 : _quietTicks + 1;
-        _heard = false;
-        _spoke = false;
+        _silentTicks = _hasReceived ? 0 : _silentTicks + 1;
+        _quietTicks = _hasSent ? 0 : _quietTicks + 1;
+        _hasReceived = false;
+        _hasSent = false;
         _hasEchoed = false;
         if (_silentTicks > _options.SilenceTicksMax)
         {
@@ -261,7 +261,7 @@ internal sealed class PeerSession : IPeerConnectionHandler
             }
         }
 
-        if (!_spoke && _quietTicks >= _options.KeepAliveTicks)
+        if (!_hasSent && _quietTicks >= _options.KeepAliveTicks)
         {
             SendBare(PeerFrameKind.KeepAlive);
             _quietTicks = 0;
@@ -294,7 +294,7 @@ internal sealed class PeerSession : IPeerConnectionHandler
                 OnReject(body);
                 break;
             case Phase.Up when kind is not (PeerFrameKind.Hello or PeerFrameKind.Accept):
-                OnTalk(kind, body);
+                OnFrameAfterHandshake(kind, body);
                 break;
             default:
                 EndForGarbage($"an unexpected {kind} frame");
@@ -380,7 +380,7 @@ internal sealed class PeerSession : IPeerConnectionHandler
         EndForRejection(rejection, byPeer: true);
     }
 
-    private void OnTalk(PeerFrameKind kind, ReadOnlySpan<byte> body)
+    private void OnFrameAfterHandshake(PeerFrameKind kind, ReadOnlySpan<byte> body)
     {
         switch (kind)
         {
@@ -431,7 +431,7 @@ internal sealed class PeerSession : IPeerConnectionHandler
     {
         // First check that the frame's kind and Raft group are known. If they are not, only its header can be parsed,
         // so its sender and recipient cannot be read.
-        if (_hub.FindTaker(this, kind, body) is not { } group)
+        if (_hub.FindAcceptingGroup(this, kind, body) is not { } group)
         {
             return;
         }
@@ -493,7 +493,7 @@ internal sealed class PeerSession : IPeerConnectionHandler
         _hub.OnRejected(this, rejection, byPeer);
         End(rejected: false, rejection switch
         {
-            { IsOfAnother: true } => "a different member responds at that address",
+            { IsFromWrongNode: true } => "a different member responds at that address",
             { MayPass: true } => rejection.Words,
             _ => IsInquiry ? rejection.Words : "the handshake was rejected",
         });

@@ -23,20 +23,20 @@ internal sealed class Promises
     /// <summary>
     /// Records the term and index that the member reports as durable, unless it has reported higher ones before.
     /// </summary>
-    public void Note(in Promise said)
+    public void Note(in Promise promise)
     {
         lock (_gate)
         {
             for (var i = 0; i < _promises.Length; i++)
             {
-                if (_promises[i].Group == said.Group)
+                if (_promises[i].Group == promise.Group)
                 {
-                    _promises[i] = said.Durable > _promises[i].Durable ? said : _promises[i];
+                    _promises[i] = promise.Durable > _promises[i].Durable ? promise : _promises[i];
                     return;
                 }
             }
 
-            _promises = [.. _promises, said];
+            _promises = [.. _promises, promise];
         }
     }
 

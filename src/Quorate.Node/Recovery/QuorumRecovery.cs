@@ -58,13 +58,13 @@ public static class QuorumRecovery
             Doubts = plan.Doubts,
             Program = program,
         };
-        var start = SnapshotStart.Of(machine, EntryBehind(plan.Own), ConfigOf(plan, identity), note);
+        var start = SnapshotStart.Of(machine, NextEntryId(plan.Own), ConfigOf(plan, identity), note);
         directory.Begin(identity, start with { Log = log });
         return new RecoveredCluster(identity, machine.CurrentRevision, machine.Stats.Keys);
     }
 
     // Returns the id for the new configuration entry: the next index, in a term higher than any this member has seen.
-    private static EntryId EntryBehind(DirectorySurvey own) =>
+    private static EntryId NextEntryId(DirectorySurvey own) =>
         new((own.HardState.Term > own.Last.Term ? own.HardState.Term : own.Last.Term).Next, own.Last.Index.Next);
 
     private static ClusterConfig ConfigOf(RecoveryPlan plan, DirectoryIdentity identity)

@@ -143,11 +143,11 @@ public sealed class RecoveryPlan
     }
 
     private bool IsSurveyed(NodeId member) =>
-        _all.Any(survey => survey.Identity.Member == member && !IsStranger(survey));
+        _all.Any(survey => survey.Identity.Member == member && !HasOtherDirectoryId(survey));
 
     // Whether this directory's id differs from the one that the cluster recorded for the same member. If so, the
     // member's original directory was wiped, and this one lacks its data.
-    private bool IsStranger(DirectorySurvey survey)
+    private bool HasOtherDirectoryId(DirectorySurvey survey)
     {
         var (member, directory) = (survey.Identity.Member, survey.Identity.Directory);
         return (Own.Roster.Find(member) is { } known && known.Directory != UInt128.Zero && known.Directory != directory)
@@ -160,7 +160,7 @@ public sealed class RecoveryPlan
     private string? FindDistrust(DirectorySurvey survey)
     {
         var (path, name) = (survey.Path, survey.Identity.Name);
-        if (IsStranger(survey))
+        if (HasOtherDirectoryId(survey))
         {
             return $"{path} is not the data directory that the cluster recorded for \"{name}\" and may have been wiped";
         }
@@ -207,7 +207,7 @@ public sealed class RecoveryPlan
     // log or a torn write could explain the missing entry.
     private bool LacksCommitted(NodeId member)
     {
-        var copies = _all.Where(survey => survey.Identity.Member == member && !IsStranger(survey)).ToList();
+        var copies = _all.Where(survey => survey.Identity.Member == member && !HasOtherDirectoryId(survey)).ToList();
         return copies.Count > 0 && copies.TrueForAll(survey =>
             !survey.HoldsCommitted(KnownCommitted) && survey.LastHeld < KnownCommitted && !survey.HasTornTail);
     }

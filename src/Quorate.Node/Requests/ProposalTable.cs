@@ -64,7 +64,7 @@ internal sealed class ProposalTable(NodeId self, ulong bootNonce)
                 Unplace(pending);
                 pending.At = at;
                 ref var head = ref CollectionsMarshal.GetValueRefOrAddDefault(_byIndex, at.Index.Value, out _);
-                (pending.SamePlace, head) = (head, pending);
+                (pending.NextAtSameIndex, head) = (head, pending);
             }
         }
     }
@@ -189,7 +189,7 @@ internal sealed class ProposalTable(NodeId self, ulong bootNonce)
         _byIndex.TryGetValue(applied.Index.Value, out var placed);
         while (placed is not null)
         {
-            var next = placed.SamePlace;
+            var next = placed.NextAtSameIndex;
             if (placed.At.Term != applied.Term)
             {
                 Complete(placed, ProposeOutcome.NotDone(refused: null), completions);
@@ -241,21 +241,21 @@ internal sealed class ProposalTable(NodeId self, ulong bootNonce)
 
         var index = pending.At.Index.Value;
         _byIndex.Remove(index, out var head);
-        for (var other = head; other is not null && other != pending; other = other.SamePlace)
+        for (var other = head; other is not null && other != pending; other = other.NextAtSameIndex)
         {
-            if (other.SamePlace == pending)
+            if (other.NextAtSameIndex == pending)
             {
-                other.SamePlace = pending.SamePlace;
+                other.NextAtSameIndex = pending.NextAtSameIndex;
             }
         }
 
-        if ((head == pending ? pending.SamePlace : head) is { } rest)
+        if ((head == pending ? pending.NextAtSameIndex : head) is { } rest)
         {
             _byIndex.Add(index, rest);
         }
 
         pending.At = EntryId.Zero;
-        pending.SamePlace = null;
+        pending.NextAtSameIndex = null;
     }
 
     private sealed class Pending : Timed<Pending>
@@ -269,7 +269,7 @@ internal sealed class ProposalTable(NodeId self, ulong bootNonce)
         /// <summary>
         /// Links the pending proposals that were appended at the same log index, each in a different term.
         /// </summary>
-        public Pending? SamePlace { get; set; }
+        public Pending? NextAtSameIndex { get; set; }
 
         public Term ForwardTerm { get; set; }
     }

@@ -171,7 +171,7 @@ internal static class SpacePolicy
         if (shares.FreeableOf(account) > 0 || Admit(budget, write) == SpaceVerdict.WaitBriefly)
         {
             var amount = new HistoryAmount(Least: need, Most: need + (shares.HistoryOf(account) / PrefixStepShare));
-            return Early(budget, account, amount, cause);
+            return CompactEarly(budget, account, amount, cause);
         }
 
         if (Admit(budget, write) == SpaceVerdict.Wait)
@@ -238,10 +238,10 @@ internal static class SpacePolicy
             .MaxBy(static one => one.Bytes);
         if (account == Unlimited)
         {
-            return Early(budget, Unlimited, amount, cause);
+            return CompactEarly(budget, Unlimited, amount, cause);
         }
 
-        return Early(budget, account, amount with { Least = Math.Min(amount.Least, surplus) }, cause);
+        return CompactEarly(budget, account, amount with { Least = Math.Min(amount.Least, surplus) }, cause);
 
         long SurplusOf(int at)
         {
@@ -256,7 +256,7 @@ internal static class SpacePolicy
     }
 
     // Users' pins stop only a precaution. A compaction of one prefix leaves them in place.
-    private static Compact Early(SpaceBudget budget, int account, HistoryAmount amount, Shortage cause)
+    private static Compact CompactEarly(SpaceBudget budget, int account, HistoryAmount amount, Shortage cause)
     {
         var compacted = CanCompactPrefix(budget) ? account : Unlimited;
         var upTo = UpTo(budget.Root, overridesPins: amount.Least > 0);

@@ -41,14 +41,14 @@ public static class TypedCommand
     public static string StepsToComeBack(string name, MemberOptions options)
     {
         ArgumentNullException.ThrowIfNull(options);
-        return StepsToBeTaken(Add(name, options.AdvertisePeerUrls), options);
+        return StepsToRejoin(Add(name, options.AdvertisePeerUrls), options);
     }
 
     /// <summary>Instructions for rejoining after data loss: the node replaces the member that it used to be.</summary>
     public static string StepsToBeReplaced(string name, MemberOptions options)
     {
         ArgumentNullException.ThrowIfNull(options);
-        return StepsToBeTaken(Replace(name, options.AdvertisePeerUrls), options);
+        return StepsToRejoin(Replace(name, options.AdvertisePeerUrls), options);
     }
 
     /// <summary>The command that recovers one member after a permanent loss of quorum.</summary>
@@ -76,7 +76,7 @@ public static class TypedCommand
             + "no majority. Otherwise restore that snapshot";
     }
 
-    private static string StepsToBeTaken(string command, MemberOptions options)
+    private static string StepsToRejoin(string command, MemberOptions options)
     {
         var empty = options.InMemory ? "" : $"clear its data with `{Reset(options.DataDirectory)}`, ";
         return $"stop it, {empty}start it again, and run `{command}` against a current member";

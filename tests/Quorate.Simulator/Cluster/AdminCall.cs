@@ -13,19 +13,19 @@ internal sealed class AdminCall(SimCluster cluster, MemberChange change) : IChan
 
     public MemberChange Change => change;
 
-    public bool IsTold { get; private set; }
+    public bool IsCompleted { get; private set; }
 
     public bool IsDone => _asked.Outcome is { IsDone: true };
 
     public void Completed(in ChangeOutcome outcome)
     {
         cluster.Trace($"{change}: {outcome}");
-        if (IsTold && !_isGivenUp)
+        if (IsCompleted && !_isGivenUp)
         {
             throw new CheckerException("Outcomes", $"a waiter was told twice: {change}");
         }
 
-        IsTold = true;
+        IsCompleted = true;
         _asked.Outcome = outcome;
         if (outcome.Kind == OutcomeKind.NotDone)
         {
@@ -43,8 +43,8 @@ internal sealed class AdminCall(SimCluster cluster, MemberChange change) : IChan
     /// </summary>
     public void GiveUp()
     {
-        _isGivenUp = !IsTold;
-        IsTold = true;
+        _isGivenUp = !IsCompleted;
+        IsCompleted = true;
     }
 
     private void JudgeDone(NodeId member)
@@ -73,7 +73,7 @@ internal sealed class TransferCall(SimNode asked)
     private readonly SimProcess _life = asked.Process!;
     private bool _isTold;
 
-    public void Told(TransferRefusal? refused)
+    public void TransferCompleted(TransferRefusal? refused)
     {
         if (_isTold)
         {

@@ -53,7 +53,7 @@ internal sealed class Administrator(SimCluster cluster, SimRandom random)
             return true;
         }
 
-        if (_last is not { IsTold: false } && members.Count > 0)
+        if (_last is not { IsCompleted: false } && members.Count > 0)
         {
             var free = core.FirstOrDefault(node => node.IsFree);
             _last = Ask(random.Pick(members), free is null || random.Chance(0.5)
@@ -70,7 +70,7 @@ internal sealed class Administrator(SimCluster cluster, SimRandom random)
     /// </summary>
     public bool IsServed(IReadOnlyList<SimNode> core)
     {
-        if (_last is not { Change: MemberChange.Announce } or { IsTold: true, IsDone: false })
+        if (_last is not { Change: MemberChange.Announce } or { IsCompleted: true, IsDone: false })
         {
             var members = cluster.MembersAmong(core);
             if (members.Count > 0)
@@ -304,7 +304,7 @@ internal sealed class Administrator(SimCluster cluster, SimRandom random)
     private static void Transfer(SimNode asked, NodeId target)
     {
         var call = new TransferCall(asked);
-        Enter(asked, member => member.TransferLeadership(target, call.Told));
+        Enter(asked, member => member.TransferLeadership(target, call.TransferCompleted));
     }
 
     private static void Enter(SimNode node, Action<Member> ask) => node.Enter(node.Process!, () => ask(node.Member!));

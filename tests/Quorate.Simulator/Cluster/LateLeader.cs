@@ -80,7 +80,7 @@ internal sealed class LateLeader(SimCluster cluster, SimRandom random)
 
     private void WaitFor(AdminCall call, Action done, Action notDone) => After(cluster.Plan.ElectionTimeoutUs, () =>
     {
-        if (!call.IsTold)
+        if (!call.IsCompleted)
         {
             WaitFor(call, done, notDone);
         }
