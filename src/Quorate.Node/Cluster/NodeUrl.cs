@@ -105,6 +105,11 @@ internal readonly record struct NodeUrl(string Host, int Port)
         (text.Contains("//0", StringComparison.Ordinal) || text.Contains("//[", StringComparison.Ordinal))
         && TryParse(text, out var url) && url.IsWildcard;
 
+    /// <summary>Returns the first host among the URLs that is not a wildcard, or null.</summary>
+    internal static string? FindHost(IEnumerable<string> urls) => urls
+        .Select(static text => TryParse(text, out var url) && !url.IsWildcard ? url.Host : null)
+        .FirstOrDefault(static host => host is not null);
+
     /// <summary>Replaces a wildcard host, by default with loopback. Other URLs keep their exact text.</summary>
     public static string ReplaceWildcard(string text, string? host = null)
     {

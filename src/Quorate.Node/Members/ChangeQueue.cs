@@ -334,6 +334,7 @@ internal sealed class ChangeQueue
         var changer = new MemberChanger(_context.Identity.ClusterId, _core.Config.Config)
         {
             LevelInForce = _membership.FeatureLevel,
+            ClientUrl = TypedCommand.ClientUrlOf(_context.Options),
         };
         if (pending.NewId == NodeId.None)
         {

@@ -19,6 +19,9 @@ internal sealed class MemberChanger(UInt128 cluster, ClusterConfig config)
     /// <summary>The cluster's feature level, which a new member must support.</summary>
     public uint LevelInForce { get; init; } = 1;
 
+    /// <summary>The leader's client URL, to which suggested commands are sent; null if it advertises none.</summary>
+    public string? ClientUrl { get; init; }
+
     /// <summary>The URLs to probe before the change is planned; empty if it needs no probe.</summary>
     public static IReadOnlyList<string> UrlsToReach(MemberChange change, Roster roster) => change switch
     {
@@ -166,7 +169,7 @@ internal sealed class MemberChanger(UInt128 cluster, ClusterConfig config)
                 ChangeRefusal.NameTaken,
                 $"the name is already used by {namesake}, whose data directory differs from that of the node at "
                 + $"{string.Join(',', urls)}; if that member lost its data, replace it with "
-                + $"`{TypedCommand.Replace(wanted, urls)}`; otherwise give the new node a different name");
+                + $"`{ReplaceCommand(wanted, urls)}`; otherwise give the new node a different name");
         }
 
         if (FindAt(urls, replaces) is { } owner)
@@ -175,7 +178,7 @@ internal sealed class MemberChanger(UInt128 cluster, ClusterConfig config)
                 ChangeRefusal.UrlTaken,
                 $"the peer URL is already used by {owner}, whose data directory differs from that of the node running "
                 + $"there; if that member is permanently lost, replace it with "
-                + $"`{TypedCommand.Replace(NameOf(owner), urls, wanted)}`");
+                + $"`{ReplaceCommand(NameOf(owner), urls, wanted)}`");
         }
 
         var added = new MemberInfo(newId, wanted, urls)
@@ -251,7 +254,7 @@ internal sealed class MemberChanger(UInt128 cluster, ClusterConfig config)
         _ when found.ClusterId == cluster && _roster.Find(found.Member) is { } lost => Reject(
             ChangeRefusal.OtherDirectory,
             $"{found} used to be {lost} but has lost data: clear it with `quorate reset --data-dir DIR`, start it "
-            + $"again, then run `{TypedCommand.Replace(NameOf(lost), lost.PeerUrls)}`"),
+            + $"again, then run `{ReplaceCommand(NameOf(lost), lost.PeerUrls)}`"),
         _ when found.ClusterId == cluster => Reject(
             ChangeRefusal.HasData, $"{found} is a former member of this cluster and still has data; {HowToEmpty}"),
         _ => Reject(ChangeRefusal.OtherCluster, $"{found} belongs to a different cluster; {HowToKeep}"),
@@ -288,11 +291,17 @@ internal sealed class MemberChanger(UInt128 cluster, ClusterConfig config)
         var message = $"the node at {string.Join(',', urls)} is {found}, not {member}";
         if (ValidateNewcomer(found) is null)
         {
-            var command = TypedCommand.Replace(NameOf(member), urls);
+            var command = ReplaceCommand(NameOf(member), urls);
             message += $"; if that member lost its data, replace it with `{command}`";
         }
 
         return Reject(reason, message);
+    }
+
+    private string ReplaceCommand(string old, IReadOnlyList<string> urls, string name = "")
+    {
+        var command = TypedCommand.Replace(old, urls, name);
+        return ClientUrl is null ? command : $"{command} --endpoints {TypedCommand.Word(ClientUrl)}";
     }
 
     private bool IsThatMember(PeerHello found, MemberInfo member) => member.Directory == UInt128.Zero

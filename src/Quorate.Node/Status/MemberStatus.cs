@@ -208,9 +208,7 @@ public sealed record MemberStatus
         }
 
         var peerUrls = Members.Count > 1 ? Find(id)?.PeerUrls : null;
-        var host = (peerUrls ?? [])
-            .Select(static text => NodeUrl.TryParse(text, out var url) && !url.IsWildcard ? url.Host : null)
-            .FirstOrDefault(static host => host is not null);
+        var host = NodeUrl.FindHost(peerUrls ?? []);
         return [.. urls.Select(url => NodeUrl.ReplaceWildcard(url, host)).Distinct()];
     }
 }

@@ -66,6 +66,11 @@ public static class TypedCommand
             : $"'{word.Replace("'", "'\\''", StringComparison.Ordinal)}'";
     }
 
+    /// <summary>A URL at which clients on other machines reach a node; null if it advertises none.</summary>
+    internal static string? ClientUrlOf(MemberOptions options) => options.AdvertiseClientUrls is [var first, ..]
+        ? NodeUrl.ReplaceWildcard(first, NodeUrl.FindHost(options.AdvertisePeerUrls))
+        : null;
+
     /// <summary>Instructions for saving the data of a running node whose files are gone.</summary>
     internal static string StepsToRescue(MemberOptions options)
     {
