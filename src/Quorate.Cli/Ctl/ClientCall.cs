@@ -188,8 +188,7 @@ internal sealed class ClientCall : IAsyncDisposable
         catch (QuorateException e) when (e.Reason == QuorateErrorReason.Unauthenticated && Options.WithholdsCredentials)
         {
             throw e.WithMessage(
-                $"credentials are not sent to {e.Endpoint}, because it does not use TLS; list it in --endpoints to "
-                + "send them anyway");
+                $"credentials are not sent to {e.Endpoint}, because it does not use TLS{RejectionAdvice.ListEndpoint}");
         }
         catch (QuorateException e) when (IsOtherCluster && e.IsAboutSecurity)
         {

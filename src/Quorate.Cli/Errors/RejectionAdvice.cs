@@ -1,4 +1,6 @@
+using Grpc.Core;
 using Quorate.Client;
+using Shared;
 
 namespace Quorate.Cli.Errors;
 
@@ -13,26 +15,22 @@ internal static class RejectionAdvice
         "; use --endpoints to reach another member (the default port is 2379, or 11000 in raftdb's flag style), or "
         + "restart this one. If you have no cluster yet, see `quorate dev --help`";
 
+    /// <summary>Appended when the client withheld the credentials, so that advice to log in would mislead.</summary>
+    public const string ListEndpoint = "; list it in --endpoints to send them anyway";
+
     private const string LogIn = "log in with --user NAME, or present a client certificate with --cert and --key";
     private const string CheckPassword = "check --user and the password";
     private const string NewToken = "get a new token, or log in with --user";
+    private const string UseCertificate = "that user can only log in with --cert and --key";
 
-    private static readonly (string Text, string Advice)[] SecurityAdvice =
+    // The client finds these errors itself, so they have no code from a server.
+    private static readonly (string Text, string Advice)[] ConnectionAdvice =
     [
         ("unknown authority", "pass the cluster's CA certificate with --cacert"),
         ("certificate is valid for", "use one of those names in --endpoints, or reissue the server's certificate"),
         ("a client certificate", "pass one with --cert and --key"),
         ("expects TLS", "add --cacert if its CA is private"),
         ("because it does not use TLS)", "list it in --endpoints to send them anyway"),
-        ("user name is empty", LogIn),
-        ("no credentials", LogIn),
-        ("invalid user", CheckPassword),
-        ("no password user", "that user can only log in with --cert and --key"),
-        ("invalid auth token", NewToken),
-        ("revision of auth store is old", NewToken),
-        ("the token", NewToken),
-        ("requires the root role", "use --user with a user who has it"),
-        ("permission denied", "check the user's roles with `quorate user get NAME --detail`"),
     ];
 
     /// <summary>A suffix such as <c>; do this</c>, or an empty string.</summary>
@@ -60,7 +58,7 @@ internal static class RejectionAdvice
         _ when fault.IsAboutSecurity => ForSecurity(fault),
 
         // The node appends its own advice if it knows the cause, such as quota or memory. Add ours only if it has not.
-        "no_space" when !fault.Message.Contains("space exceeded; ", StringComparison.Ordinal) =>
+        "no_space" when !Mentions(fault, "space exceeded; ") =>
             "; free up disk space on that node",
         "internal" => "; see that node's log for the cause",
         ClientErrors.BadResponse => "; check --endpoints",
@@ -74,16 +72,59 @@ internal static class RejectionAdvice
 
     private static string ForSecurity(QuorateException fault)
     {
-        // Match on the message, because one error reason covers several causes in both Quorate and etcd.
-        var advice = SecurityAdvice.FirstOrDefault(row => Mentions(row.Text)).Advice;
-        return advice is not null ? $"; {advice}"
-            : fault.Reason == QuorateErrorReason.PermissionDenied && !Mentions("role")
-                ? "; run the command on a member's host"
-                : "";
-
-        bool Mentions(string text) => fault.Message.Contains(text, StringComparison.Ordinal);
+        var advice = ConnectionAdvice.FirstOrDefault(row => Mentions(fault, row.Text)).Advice ?? ForAccess(fault);
+        return advice is null ? "" : $"; {advice}";
     }
 
-    private static bool NamesCommand(QuorateException fault) =>
-        fault.Message.Contains("`quorate ", StringComparison.Ordinal);
+    private static string? ForAccess(QuorateException fault) => ReasonOf(fault) switch
+    {
+        _ when Mentions(fault, ListEndpoint) => null,
+        "no_credentials" => LogIn,
+        "authentication_failed" => CheckPassword,
+        "no_password" => UseCertificate,
+        "invalid_token" or "old_auth_revision" => NewToken,
+        _ => fault.Reason == QuorateErrorReason.PermissionDenied ? ForDenial(fault) : null,
+    };
+
+    // Over gRPC, all of these have the same code.
+    private static string? ForDenial(QuorateException fault)
+    {
+        if (Mentions(fault, "requires the root role"))
+        {
+            return "use --user with a user who has it";
+        }
+
+        if (Mentions(fault, "permission denied"))
+        {
+            return "check the user's roles with `quorate user get NAME --detail`";
+        }
+
+        return Mentions(fault, "role") ? null : "run the command on a member's host";
+    }
+
+    // etcd, older members and canceled watches send only etcd's error string, sometimes as its auth package words it.
+    private static string? ReasonOf(QuorateException fault)
+    {
+        if ((fault.Details ?? fault.ServerError)?.Refusal is { } sent)
+        {
+            return sent;
+        }
+
+        var text = FindErrorString(fault);
+        return (ErrorTable.FindByText(text) ?? ErrorTable.FindByText(text.Replace("auth: ", "etcdserver: ")))?.Reason;
+    }
+
+    // The login of an admin call is a gRPC call, whose error is only the cause of the exception.
+    private static string FindErrorString(Exception? error) => error switch
+    {
+        null => "",
+        QuorateException { ServerMessage: { } text } => text,
+        RpcException call => call.Status.Detail,
+        _ => FindErrorString(error.InnerException),
+    };
+
+    private static bool Mentions(QuorateException fault, string text) =>
+        fault.Message.Contains(text, StringComparison.Ordinal);
+
+    private static bool NamesCommand(QuorateException fault) => Mentions(fault, "`quorate ");
 }
