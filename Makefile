@@ -19,10 +19,10 @@ sim:
 
 # Every mutant must be caught; the table says by which checker at which seed.
 mutants:
-	dotnet run eng/mutants.cs
+	eng/check mutants
 
 bench:
-	dotnet run eng/bench.cs
+	eng/check bench
 
 # Executables, archives and the Debian package, in artifacts/package.
 package:

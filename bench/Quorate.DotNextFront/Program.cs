@@ -1,4 +1,4 @@
-// One node of a key-value store on DotNext's Raft, for eng/dotnext.cs. It takes the flags of a Quorate node, and:
+// One node of a key-value store on DotNext's Raft, for eng/check dotnext. It takes the flags of a Quorate node, and:
 //
 //   --peers http|tcp   which of DotNext's transports the members speak
 

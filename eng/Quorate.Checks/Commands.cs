@@ -53,7 +53,7 @@ public static class Commands
     {
         if (Array.Find(All, command => command.Name == args.FirstOrDefault()) is not { } command)
         {
-            Console.WriteLine("usage: dotnet run --project eng/Quorate.Checks -- COMMAND [OPTION ...] [--help]\n");
+            Console.WriteLine("usage: eng/check NAME [OPTION ...] [--help]\n");
             Array.ForEach(All, one => Console.WriteLine($"  {one.Name,-17}{one.Summary}"));
             return args is ["--help"] ? 0 : 2;
         }

@@ -93,7 +93,7 @@ internal sealed class LargeStore(CheckContext context) : ICheck
         _report.Line("# A store larger than memory");
         _report.Line();
         var version = await context.Build.ReadVersionAsync();
-        _report.Line($"`dotnet run eng/large-store.cs -- {string.Join(' ', context.Words)}` on {version}.");
+        _report.Line($"`eng/check large-store {string.Join(' ', context.Words)}` on {version}.");
         _report.Line();
         _report.Line($"{_keys:N0} keys, {DataBytes / 1e9:F2} GB. Each process may use {_limitBytes >> 20:N0} MiB"
             + (_cgroups.Count > 0 ? ", enforced by a cgroup. " : " of anonymous memory; there is no cgroup. ")

@@ -184,7 +184,7 @@ internal sealed class Background(CheckContext context) : ICheck
         var report = new Report("background", _keep);
         report.Line("# Latency during background work");
         report.Line();
-        report.Line($"`dotnet run eng/background.cs -- {string.Join(' ', context.Words)}` on {version}.");
+        report.Line($"`eng/check background {string.Join(' ', context.Words)}` on {version}.");
         report.Line();
         report.Line($"Three nodes and the load on one machine: {RuntimeInformation.OSDescription}, "
             + $"{Environment.ProcessorCount} processors. {_keys:N0} keys with values of {_valueBytes:N0} "

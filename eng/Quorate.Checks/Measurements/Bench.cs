@@ -56,7 +56,7 @@ internal sealed class Bench(CheckContext context) : ICheck
             + $"{Environment.ProcessorCount} processors, .NET {Environment.Version}"
             + (_mode == "values" ? "." : "; values of 256 bytes."));
         Report.Line();
-        Report.Line($"`dotnet run eng/bench.cs -- {string.Join(' ', context.Words)}`");
+        Report.Line($"`eng/check bench {string.Join(' ', context.Words)}`");
         Report.Line();
     }
 

@@ -85,7 +85,7 @@ internal sealed class DotNext(CheckContext context) : ICheck
             .Single(element => element.Attribute("Include")?.Value == Package).Attribute("Version")!.Value;
         report.Line("# Beside DotNext");
         report.Line();
-        report.Line($"For orientation, by `eng/dotnext.cs`: Quorate beside `{Front}`, a dictionary on");
+        report.Line($"For orientation, by `eng/check dotnext`: Quorate beside `{Front}`, a dictionary on");
         report.Line($"{Package} {version} with its {_peers.ToUpperInvariant()} transport and an entry a put.");
         report.Line(
             "Quorate answers a put when a majority has synced it. DotNext waits for the sync of its leader, not");

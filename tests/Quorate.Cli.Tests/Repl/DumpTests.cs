@@ -2,7 +2,7 @@ using Quorate.Cli.Tests.Fakes;
 
 namespace Quorate.Cli.Tests.Repl;
 
-/// <summary>Tests <c>kvsave</c> and <c>kvload</c>. For a test with 100 MiB, see <c>eng/dumps.cs</c>.</summary>
+/// <summary>Tests <c>kvsave</c> and <c>kvload</c>. For a test with 100 MiB, see <c>eng/check dumps</c>.</summary>
 public sealed class DumpTests(RealNode node) : IClassFixture<RealNode>, IAsyncLifetime
 {
     private const string Xml =

@@ -2,7 +2,7 @@ using Quorate.Client.Tests.Nodes;
 
 namespace Quorate.Client.Tests.Transactions;
 
-/// <summary>Many clients at all members of a cluster. <c>eng/contention.cs</c> does the same at full size.</summary>
+/// <summary>Many clients at all members of a cluster. <c>eng/check contention</c> does the same at full size.</summary>
 public sealed class ContentionTests(ContentionTests.ThreeNodes nodes) : IClassFixture<ContentionTests.ThreeNodes>
 {
     private static readonly TransactionOptions Stubborn = Patient.Options with
