@@ -73,7 +73,7 @@ public sealed class CommandsPageTests
                 .Where(row => !sharedRows.Any(shared => shared.SequenceEqual(row))),
         ];
         var examples = string.Concat(
-            CommandExamples.Of(command).Select(example => $"# {example.Comment}\nquorate {example.Arguments}\n"));
+            CommandExamples.Of(command).Select(example => $"# {example.Comment}\n{example.ToLine("quorate")}\n"));
         return
         [
             $"{(path.Contains(' ') ? "###" : "##")} {path}",

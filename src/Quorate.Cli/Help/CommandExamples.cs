@@ -3,7 +3,14 @@ using System.CommandLine;
 namespace Quorate.Cli.Help;
 
 /// <summary>A command line without the program's name, and what it does.</summary>
-internal sealed record CommandExample(string Arguments, string Comment);
+internal sealed record CommandExample(string Arguments, string Comment)
+{
+    /// <summary>What the command reads from standard input, as a format for printf.</summary>
+    public string? Input { get; init; }
+
+    public string ToLine(string program) =>
+        Input is null ? $"{program} {Arguments}" : $"printf '{Input}' | {program} {Arguments}";
+}
 
 /// <summary>The examples in the help and in the command reference.</summary>
 /// <remarks>
@@ -38,6 +45,10 @@ internal static class CommandExamples
         new("get example/ --prefix --keys-only", "List the keys under a prefix"),
         new("del example/color", "Delete a key"),
         new("txn --interactive", "Enter the conditions and requests at a prompt"),
+        new("txn", "Create a key if it does not exist yet")
+        {
+            Input = """mod("example") = "0"\n\nput example 1\n""",
+        },
         new("txn conflicts", "Find the keys on which transactions conflict"),
         new("watch example/ --prefix", "Print each change under a prefix"),
         new("watch example/color -- printenv QUORATE_WATCH_VALUE", "Run a command for each change"),

@@ -57,7 +57,7 @@ internal sealed class HelpPrinter(CliContext context) : SynchronousCommandLineAc
         foreach (var example in CommandExamples.ForHelp(command))
         {
             _help.Line($"{Indent}# {example.Comment}");
-            _help.Line($"{Indent}{_program} {example.Arguments}");
+            _help.Line($"{Indent}{example.ToLine(_program)}");
         }
 
         if (command.Subcommands.Count > 0)
