@@ -84,6 +84,8 @@ public sealed partial class RaftCore
         }
 
         var install = _install?.Snapshot;
+
+        // The snapshot's last entry must have been submitted to the disk, not only appended; see LogWrite.KeepSuffix.
         var keepsSuffix = install is not null && _writes.Handed >= install.Last.Index;
         var before = install is null ? FirstToWrite.Previous : LogIndex.Max(_writes.Handed, install.Last.Index);
         var last = entries.IsEmpty ? LogIndex.Min(before, _log.LastIndex) : entries.Last;

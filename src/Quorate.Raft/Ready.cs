@@ -118,7 +118,9 @@ public sealed class Ready
 /// if <paramref name="KeepSuffix"/> is set.
 /// </param>
 /// <param name="KeepSuffix">
-/// Whether the log contains the snapshot's last entry, so that the entries after it are kept.
+/// Whether the entries on disk after the snapshot are kept. It is set only if the snapshot's last entry is in the log
+/// and was submitted to the disk by an earlier write. If that entry is only in memory, the disk may still hold another
+/// leader's suffix, and a crash would leave those entries after a snapshot that they do not continue.
 /// </param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record LogWrite(
