@@ -8,6 +8,9 @@ internal sealed class ElectionTimer(RaftOptions options, IRandomSource random)
     // be shorter than PartTicksMin, all followers use the whole range.
     private const int SkewTicks = 3, PartTicksMin = 8;
 
+    // A staggered timeout varies by only an eighth of its part, which leaves the rest for the election to finish.
+    private const int JitterDivisor = 8;
+
     // The width of the random timeout range. By default a timeout is between ElectionTicks and twice that
     // (Raft thesis, 3.4).
     private readonly int _spread = options.ElectionTicksMax == 0
@@ -32,9 +35,14 @@ internal sealed class ElectionTimer(RaftOptions options, IRandomSource random)
     public void Stagger(int place, int places)
     {
         var part = _spread / places;
-        _ticksLeft = options.ElectionTicks + (part < PartTicksMin
-            ? Draw(_spread)
-            : (place * part) + SkewTicks + Draw(part / 8));
+        if (part < PartTicksMin)
+        {
+            Restart();
+            return;
+        }
+
+        var offset = (place * part) + SkewTicks + Draw(part / JitterDivisor);
+        _ticksLeft = options.ElectionTicks + offset;
     }
 
     /// <summary>

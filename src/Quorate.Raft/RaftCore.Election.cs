@@ -291,12 +291,21 @@ public sealed partial class RaftCore
     // to come from the leader of the current term.
     private void OnTimeoutNow(Message.TimeoutNow order)
     {
-        if (!IsVoter || !HasItsLog || _writes.DurableHardState != _hard)
+        if (!IsVoter)
         {
-            var reason = !IsVoter ? "this member is not a voter"
-                : HasItsLog ? "this member's term is not durable yet"
-                : "this member's log is lost";
-            Reject(order, reason);
+            Reject(order, "this member is not a voter");
+            return;
+        }
+
+        if (!HasItsLog)
+        {
+            Reject(order, "this member's log is lost");
+            return;
+        }
+
+        if (_writes.DurableHardState != _hard)
+        {
+            Reject(order, "this member's term is not durable yet");
             return;
         }
 

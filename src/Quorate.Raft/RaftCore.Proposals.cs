@@ -3,6 +3,11 @@ namespace Quorate.Raft;
 /// <summary>Handles local and forwarded proposals. The leader appends or rejects each exactly once.</summary>
 public sealed partial class RaftCore
 {
+    // Small batches may exceed a backlog limit by a quarter, so that one client's large values do not block other
+    // clients' small writes. A batch is small if it is below 1/1024 of the limit, so at least 256 fit in that headroom.
+    private const int HeadroomDivisor = 4;
+    private const int SmallBatchDivisor = 1024;
+
     /// <summary>
     /// Submits local proposals. The whole batch is appended (on a leader), marked for forwarding (on a follower), or
     /// rejected.
@@ -17,9 +22,12 @@ public sealed partial class RaftCore
 
         if (_role is RoleState.Leader leader)
         {
-            return WhyNotNow(leader, proposals) is { } why
-                ? StepOutcome.None with { Refused = why }
-                : AppendProposals(proposals, skipped: 0);
+            if (WhyNotNow(leader, proposals) is { } why)
+            {
+                return StepOutcome.None with { Refused = why };
+            }
+
+            return AppendProposals(proposals, skipped: 0);
         }
 
         return LeaderId != NodeId.None
@@ -56,11 +64,22 @@ public sealed partial class RaftCore
             : null;
     }
 
-    // Whether the backlog of unpersisted or unapplied bytes is too large to accept these proposals. Small batches are
-    // accepted up to 125% of the limit, so that one client's large values do not block other clients' small writes.
-    private static bool IsOverLimit(long bytes, long limit, IReadOnlyList<ProposalHeader>? proposals) =>
-        bytes >= limit
-        && !(bytes - limit < limit / 4 && proposals?.Sum(static proposal => (long)proposal.Length) < limit / 1024);
+    // Whether the backlog of unpersisted or unapplied bytes is too large to accept these proposals.
+    private static bool IsOverLimit(long bytes, long limit, IReadOnlyList<ProposalHeader>? proposals)
+    {
+        if (bytes < limit)
+        {
+            return false;
+        }
+
+        if (proposals is null || bytes - limit >= limit / HeadroomDivisor)
+        {
+            return true;
+        }
+
+        var batchBytes = proposals.Sum(static proposal => (long)proposal.Length);
+        return batchBytes >= limit / SmallBatchDivisor;
+    }
 
     private StepOutcome AppendProposals(IReadOnlyList<ProposalHeader> proposals, int skipped)
     {
@@ -96,7 +115,13 @@ public sealed partial class RaftCore
             return StepOutcome.None;
         }
 
-        var why = _role is RoleState.Leader leader ? rejected ?? WhyNotNow(leader, proposals) : RefusalReason.NotLeader;
+        if (_role is not RoleState.Leader leader)
+        {
+            RejectForwards(request, seen, RefusalReason.NotLeader);
+            return StepOutcome.None;
+        }
+
+        var why = rejected ?? WhyNotNow(leader, proposals);
         if (why is null)
         {
             return AppendProposals(proposals, skipped: seen);

@@ -8,18 +8,21 @@ public sealed partial class RaftCore
     /// <summary>Asks for a confirmed commit index; the answer comes in <see cref="Ready.Reads"/>.</summary>
     public void ReadIndex(ReadId id)
     {
-        RefusalReason? rejected = _role switch
+        var queue = _role switch
         {
-            RoleState.Leader leader =>
-                leader.Reads.TryAdd(new WaitingRead(id, NodeId.None, 0)) ? null : RefusalReason.Overloaded,
-            RoleState.Follower follower when follower.Following != NodeId.None =>
-                follower.Reads.TryAdd(new WaitingRead(id, NodeId.None, 0)) ? null : RefusalReason.Overloaded,
-            _ => WhyNoLeader,
+            RoleState.Leader leader => leader.Reads,
+            RoleState.Follower follower when follower.Following != NodeId.None => follower.Reads,
+            _ => null,
         };
-
-        if (rejected is { } why)
+        if (queue is null)
         {
-            _next.ReadList.Add(new ReadAnswer(id, LogIndex.Zero, why));
+            _next.ReadList.Add(new ReadAnswer(id, LogIndex.Zero, WhyNoLeader));
+            return;
+        }
+
+        if (!queue.TryAdd(new WaitingRead(id, NodeId.None, 0)))
+        {
+            _next.ReadList.Add(new ReadAnswer(id, LogIndex.Zero, RefusalReason.Overloaded));
         }
     }
 

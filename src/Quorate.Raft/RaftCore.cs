@@ -103,7 +103,12 @@ public sealed partial class RaftCore
         Config = _log.Config,
         ConfigIndex = _log.Configs[^1].Index,
         TransferTarget = (_role as RoleState.Leader)?.Transfer?.Target ?? NodeId.None,
-        TicksSinceLeader = _role is RoleState.Leader ? 0 : _contactAt == 0 ? -1 : (int)(_tick - _contactAt),
+        TicksSinceLeader = _role switch
+        {
+            RoleState.Leader => 0,
+            _ when _contactAt == 0 => -1,
+            _ => (int)(_tick - _contactAt),
+        },
         TicksInTerm = (long)(_tick - _termSince),
         TicksToElection = _role is RoleState.Leader || !MayRun ? null : _timer.TicksLeft,
         VotesGranted = _role switch

@@ -13,6 +13,9 @@ internal sealed class RaftLog
 {
     private const int CapacityMin = 64;
 
+    // The ring is halved only when it is less than an eighth full, so that it does not have to grow again soon.
+    private const int SparseDivisor = 8;
+
     private readonly List<ConfigEntry> _configs = [];
     private Slot[] _slots;
     private int _head;
@@ -225,7 +228,7 @@ internal sealed class RaftLog
 
     private void ShrinkIfSparse()
     {
-        if (_slots.Length > CapacityMin && _count < _slots.Length / 8)
+        if (_slots.Length > CapacityMin && _count < _slots.Length / SparseDivisor)
         {
             Resize(_slots.Length / 2);
         }
