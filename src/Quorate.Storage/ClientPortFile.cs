@@ -28,13 +28,13 @@ public static class ClientPortFile
         using var file = files.Open(path, writable: false);
         var bytes = new byte[LengthMax];
         var length = file.Read(0, bytes);
-        return ushort.TryParse(
-            Encoding.ASCII.GetString(bytes, 0, length).TrimEnd('\n'),
-            NumberStyles.None,
-            CultureInfo.InvariantCulture,
-            out var port) && port > 0
-            ? port
-            : null;
+        var text = Encoding.ASCII.GetString(bytes, 0, length).TrimEnd('\n');
+        if (!ushort.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var port))
+        {
+            return null;
+        }
+
+        return port > 0 ? port : null;
     }
 
     /// <summary>Saves a port atomically and durably. The caller holds the directory's lock.</summary>

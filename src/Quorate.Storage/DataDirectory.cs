@@ -222,9 +222,21 @@ public sealed partial class DataDirectory : IDisposable
     /// <summary>
     /// Returns a path that the member depends on and that was deleted or replaced, or null. Other errors prove nothing.
     /// </summary>
-    internal string? FindUnlinked(Wal wal) => _files is not RealFileSystem ? null
-        : OpenPaths.IsMissing(Path) || _lock is FileLock { IsReplaced: true } ? Path
-        : Array.Find([PathOf(IdentityFile.Name), SnapshotPath, WalPath], OpenPaths.IsMissing) ?? wal.FindUnlinked();
+    internal string? FindUnlinked(Wal wal)
+    {
+        if (_files is not RealFileSystem)
+        {
+            return null;
+        }
+
+        if (OpenPaths.IsMissing(Path) || _lock is FileLock { IsReplaced: true })
+        {
+            return Path;
+        }
+
+        var missing = Array.Find([PathOf(IdentityFile.Name), SnapshotPath, WalPath], OpenPaths.IsMissing);
+        return missing ?? wal.FindUnlinked();
+    }
 
     /// <summary>Whether the WAL is in the given folder, or in a generation nested in it.</summary>
     internal bool HasWalIn(string folder) => _volumes.IsIn(_content.Life, folder);

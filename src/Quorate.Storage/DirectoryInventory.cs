@@ -194,9 +194,16 @@ internal sealed class DirectoryInventory(IFileSystem files, string path, FactLis
         name == LockName || OwnFiles.Contains(name) || DirectoryLife.Of(name) is not null
         || KeptLifeOf(name) is not null || DamagedFiles.IsOne(name);
 
-    private static bool IsTemporary(string name) =>
-        name.EndsWith(AtomicFile.TempExtension, StringComparison.Ordinal)
-        && name[..^AtomicFile.TempExtension.Length] is var target && target != LockName && IsKnown(target);
+    private static bool IsTemporary(string name)
+    {
+        if (!name.EndsWith(AtomicFile.TempExtension, StringComparison.Ordinal))
+        {
+            return false;
+        }
+
+        var target = name[..^AtomicFile.TempExtension.Length];
+        return target != LockName && IsKnown(target);
+    }
 
     private static bool IsLeftover(string name, DirectoryLife current, List<DirectoryLife> kept)
     {

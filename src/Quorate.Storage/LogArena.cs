@@ -173,9 +173,11 @@ public sealed class LogArena
             return current;
         }
 
-        var bytes = length <= _options.ChunkBytes && _free.TryPop(out var free)
-            ? free
-            : GC.AllocateUninitializedArray<byte>(Math.Max(length, _options.ChunkBytes), pinned: true);
+        if (length > _options.ChunkBytes || !_free.TryPop(out var bytes))
+        {
+            bytes = GC.AllocateUninitializedArray<byte>(Math.Max(length, _options.ChunkBytes), pinned: true);
+        }
+
         _current = new ArenaChunk(bytes);
         _chunks.Enqueue(_current);
         Bytes += bytes.Length;

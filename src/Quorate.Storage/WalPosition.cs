@@ -33,10 +33,16 @@ internal sealed class WalPosition(IFileSystem files, string walPath, string snap
     public void Require(WalRecovery wal, EntryId lastHeld)
     {
         var saved = wal.SavedFrame;
-        var evidence = saved > wal.LastFrame
-            ? $"it ends at batch {wal.LastFrame}, but this member had already written batch {saved}"
-            : lastHeld != EntryId.Zero ? null
-            : FindOwnSnapshotAfter(wal.FirstGroup.Mark.Index, hasPosition: saved > 0);
+        string? evidence = null;
+        if (saved > wal.LastFrame)
+        {
+            evidence = $"it ends at batch {wal.LastFrame}, but this member had already written batch {saved}";
+        }
+        else if (lastHeld == EntryId.Zero)
+        {
+            evidence = FindOwnSnapshotAfter(wal.FirstGroup.Mark.Index, hasPosition: saved > 0);
+        }
+
         if (evidence is not null)
         {
             throw new StorageException(

@@ -30,8 +30,11 @@ internal sealed class WalVolumes(IFileSystem files, string path) : IDisposable
     public string? Of(DirectoryLife life) => IsVolume(life.Wal) ? life.Wal : FindParent(life.Wal);
 
     /// <summary>Whether a generation's WAL is in the given folder.</summary>
-    public bool IsIn(DirectoryLife life, string folder) => (Of(life) ?? life.Wal) is var name
-        && (Normalize(folder) == Normalize(PathOf(name)) || Normalize(folder) == TargetOf(name));
+    public bool IsIn(DirectoryLife life, string folder)
+    {
+        var name = Of(life) ?? life.Wal;
+        return Normalize(folder) == Normalize(PathOf(name)) || Normalize(folder) == TargetOf(name);
+    }
 
     /// <summary>Checks that a new data directory can use its links, and the requested WAL folder.</summary>
     public void CheckNew(string? folder)
@@ -205,9 +208,9 @@ internal sealed class WalVolumes(IFileSystem files, string path) : IDisposable
         foreach (var name in List(folder).Where(static name => WalSegment.IdOf(name) is not null))
         {
             using var file = reader.Open(Path.Join(folder, name));
-            if (file is not null && SegmentHeader.TryRead(reader.Read(file, 0, SegmentHeader.Bytes)) is var (owner, _))
+            if (file is not null && SegmentHeader.TryRead(reader.Read(file, 0, SegmentHeader.Bytes)) is { } header)
             {
-                yield return owner;
+                yield return header.Owner;
             }
         }
     }

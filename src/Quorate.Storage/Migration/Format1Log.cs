@@ -56,9 +56,12 @@ internal sealed class Format1Log : IDisposable
         var file = _segments.Find(segment => segment.Id == place.Segment)!.File;
         var record = new byte[place.Length];
         DamageCheck.Read(file, place.Offset, record);
-        return EntryRecord.TryRead(record, out var header, out var payload) && header == entry
-            ? payload
-            : throw new DamageException(file.Path, place.Offset, $"the checksum of entry {entry.Id} is wrong");
+        if (!EntryRecord.TryRead(record, out var header, out var payload) || header != entry)
+        {
+            throw new DamageException(file.Path, place.Offset, $"the checksum of entry {entry.Id} is wrong");
+        }
+
+        return payload;
     }
 
     public void Dispose() => _segments.ForEach(segment => segment.Dispose());

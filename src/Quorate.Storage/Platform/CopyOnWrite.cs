@@ -19,8 +19,13 @@ internal static partial class CopyOnWrite
     {
         // Only x64 and Arm64 are supported, because the ioctl numbers differ on other architectures.
         if (!OperatingSystem.IsLinux()
-            || RuntimeInformation.ProcessArchitecture is not (Architecture.X64 or Architecture.Arm64)
-            || Open(directory, ReadOnlyCloseOnExec) is not (>= 0 and var descriptor))
+            || RuntimeInformation.ProcessArchitecture is not (Architecture.X64 or Architecture.Arm64))
+        {
+            return;
+        }
+
+        var descriptor = Open(directory, ReadOnlyCloseOnExec);
+        if (descriptor < 0)
         {
             return;
         }

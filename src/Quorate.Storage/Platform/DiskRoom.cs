@@ -8,8 +8,11 @@ public readonly record struct DiskRoom(long FreeBytes, long TotalBytes)
     // Some network file systems report nearly 8 EiB. Sums of such sizes must not overflow.
     private const long SizeMax = 1L << 60;
 
+    // The reserve is at most a twentieth of the file system, so that a small disk remains usable.
+    private const int ReserveDivisor = 20;
+
     /// <summary>The space to keep free: what was asked for, but at most 5% of the file system.</summary>
-    internal long Reserve(long wantedBytes) => Math.Min(wantedBytes, TotalBytes / 20);
+    internal long Reserve(long wantedBytes) => Math.Min(wantedBytes, TotalBytes / ReserveDivisor);
 
     /// <summary>Measures the file system that holds a directory. Returns null if that fails.</summary>
     public static DiskRoom? Measure(string directory)

@@ -21,8 +21,9 @@ internal static partial class LinuxFiles
 
     private static void Check(int result)
     {
-        if (result != 0 && Marshal.GetLastPInvokeError() is var error)
+        if (result != 0)
         {
+            var error = Marshal.GetLastPInvokeError();
             throw new IOException(Marshal.GetPInvokeErrorMessage(error), error);
         }
     }

@@ -55,8 +55,9 @@ internal sealed record SalvageSource(
             ?? throw new IdentityException(path, generation is null
                 ? $"{path} is not a data directory: it has no valid identity file and no WAL."
                 : $"{path} has no generation {generation}.");
-        if (names.Contains(life.Peers) && Path.Join(path, life.Peers) is var peers)
+        if (names.Contains(life.Peers))
         {
+            var peers = Path.Join(path, life.Peers);
             files.Check(() => PeersFile.Read(peers, files.ReadAll(peers), identity));
         }
 
@@ -101,9 +102,9 @@ internal sealed record SalvageSource(
         foreach (var name in files.List(wal).Where(static name => WalSegment.IdOf(name) is not null))
         {
             using var file = files.Open(Path.Join(wal, name));
-            if (file is not null && SegmentHeader.TryRead(files.Read(file, 0, SegmentHeader.Bytes)) is var (owner, _))
+            if (file is not null && SegmentHeader.TryRead(files.Read(file, 0, SegmentHeader.Bytes)) is { } header)
             {
-                return owner;
+                return header.Owner;
             }
         }
 

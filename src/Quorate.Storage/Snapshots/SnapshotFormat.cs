@@ -26,6 +26,10 @@ internal static class SnapshotFormat
     private const uint Version = 1;
     private const int ConfigOffset = 80;
     private const int HeaderBytesMax = 8 * 1024 * 1024;
+    private const int FooterChecksumOffset = FooterBytes - sizeof(uint);
+
+    // The length of a 64-bit number in a file name.
+    private const int HexDigits = 16;
 
     private static ReadOnlySpan<byte> HeaderMagic => "QSNAPSH1"u8;
 
@@ -38,9 +42,10 @@ internal static class SnapshotFormat
     /// </summary>
     public static EntryId? LastOf(string name)
     {
-        if (name.Length != 33 + Extension.Length
-            || !ulong.TryParse(name.AsSpan(0, 16), NumberStyles.AllowHexSpecifier, null, out var index)
-            || !ulong.TryParse(name.AsSpan(17, 16), NumberStyles.AllowHexSpecifier, null, out var term))
+        const int TermOffset = HexDigits + 1;
+        if (name.Length != TermOffset + HexDigits + Extension.Length
+            || !ulong.TryParse(name.AsSpan(0, HexDigits), NumberStyles.AllowHexSpecifier, null, out var index)
+            || !ulong.TryParse(name.AsSpan(TermOffset, HexDigits), NumberStyles.AllowHexSpecifier, null, out var term))
         {
             return null;
         }
@@ -55,10 +60,22 @@ internal static class SnapshotFormat
     /// <summary>
     /// Parses the segment id from a file name. Returns null if the file does not belong to a segment.
     /// </summary>
-    public static ulong? SegmentIdOf(string name) =>
-        name.Length > 16
-        && ulong.TryParse(name.AsSpan(0, 16), NumberStyles.AllowHexSpecifier, null, out var id)
-        && name[..16] == $"{id:x16}" && name[16..] is ".seg" or ValuesExtension or MapExtension ? id : null;
+    public static ulong? SegmentIdOf(string name)
+    {
+        if (name.Length <= HexDigits
+            || !ulong.TryParse(name.AsSpan(0, HexDigits), NumberStyles.AllowHexSpecifier, null, out var id))
+        {
+            return null;
+        }
+
+        // The parser also accepts uppercase digits, which a segment's name never has.
+        if (name[..HexDigits] != $"{id:x16}")
+        {
+            return null;
+        }
+
+        return name[HexDigits..] is ".seg" or ValuesExtension or MapExtension ? id : null;
+    }
 
     public static byte[] MakeHeader(SnapshotMetadata metadata, LogIdentity identity)
     {
@@ -121,8 +138,8 @@ internal static class SnapshotFormat
         BinaryPrimitives.WriteInt64LittleEndian(bytes.AsSpan(8), contentLength);
         BinaryPrimitives.WriteInt64LittleEndian(bytes.AsSpan(16), blocks);
         BinaryPrimitives.WriteUInt32LittleEndian(bytes.AsSpan(24), blocksChecksum);
-        BinaryPrimitives.WriteUInt32LittleEndian(
-            bytes.AsSpan(28), Crc32C.Finish(Crc32C.Append(crcStart, bytes.AsSpan(0, 28))));
+        var checksum = Crc32C.Finish(Crc32C.Append(crcStart, bytes.AsSpan(0, FooterChecksumOffset)));
+        BinaryPrimitives.WriteUInt32LittleEndian(bytes.AsSpan(FooterChecksumOffset), checksum);
         return bytes;
     }
 
@@ -137,9 +154,9 @@ internal static class SnapshotFormat
 
         var bytes = new byte[FooterBytes];
         DamageCheck.Read(file, at, bytes);
-        var checksum = Crc32C.Finish(Crc32C.Append(crcStart, bytes.AsSpan(0, 28)));
+        var checksum = Crc32C.Finish(Crc32C.Append(crcStart, bytes.AsSpan(0, FooterChecksumOffset)));
         if (!bytes.AsSpan().StartsWith(FooterMagic)
-            || BinaryPrimitives.ReadUInt32LittleEndian(bytes.AsSpan(28)) != checksum)
+            || BinaryPrimitives.ReadUInt32LittleEndian(bytes.AsSpan(FooterChecksumOffset)) != checksum)
         {
             throw new DamageException(file.Path, at, "the footer is invalid, or the file is truncated");
         }

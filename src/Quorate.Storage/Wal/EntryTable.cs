@@ -47,7 +47,14 @@ internal sealed class EntryTable
         while (low < high)
         {
             var middle = (low + high) / 2;
-            (low, high) = At(middle).Segment <= segment ? (middle + 1, high) : (low, middle);
+            if (At(middle).Segment <= segment)
+            {
+                low = middle + 1;
+            }
+            else
+            {
+                high = middle;
+            }
         }
 
         return Before.Index + low;

@@ -155,7 +155,8 @@ internal sealed class SegmentImage(WalSegment segment, byte[] bytes, uint crcSta
         }
 
         var at = first.Offset + first.Size;
-        return TryReadWhole(at, out var second) && second.Hash() == first.Hash() ? -1 : at;
+        var isIntact = TryReadWhole(at, out var second) && second.Hash() == first.Hash();
+        return isIntact ? -1 : at;
     }
 
     // Finds the remains of an unfinished write: returns the offset of the first nonzero byte, or -1 if there is none.

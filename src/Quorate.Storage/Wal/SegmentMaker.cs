@@ -191,6 +191,17 @@ internal sealed class SegmentMaker : IDisposable
         return true;
     }
 
+    // The number of segments to keep prepared. The caller holds _gate.
+    private int CountWantedAhead()
+    {
+        if (ShedsPrepared && _waitingBytes == 0)
+        {
+            return 0;
+        }
+
+        return GrowthBytesMax is null ? _options.SegmentsAhead : 1;
+    }
+
     /// <summary>
     /// Returns the length of the segment to create now, or 0 for none. If the next prepared segment is too small or no
     /// longer wanted, it is returned in <paramref name="unfit"/> for the caller to delete first.
@@ -200,7 +211,7 @@ internal sealed class SegmentMaker : IDisposable
         unfit = null;
         lock (_gate)
         {
-            var ahead = ShedsPrepared && _waitingBytes == 0 ? 0 : GrowthBytesMax is null ? _options.SegmentsAhead : 1;
+            var ahead = CountWantedAhead();
             if (_prepared.TryPeek(out var next)
                 && (!CanHold(next, _waitingBytes) || (ShedsPrepared && _prepared.Count > ahead)))
             {

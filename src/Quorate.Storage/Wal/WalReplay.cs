@@ -181,9 +181,12 @@ internal sealed class GroupReplay(GroupId id)
 
         if (header.Kind == EntryKind.ConfigChange)
         {
-            _configs.Add(ClusterConfig.TryRead(payload, out var config)
-                ? new ConfigEntry(header.Id.Index, config)
-                : throw Damage(image, at, $"the configuration in entry {header.Id} cannot be read"));
+            if (!ClusterConfig.TryRead(payload, out var config))
+            {
+                throw Damage(image, at, $"the configuration in entry {header.Id} cannot be read");
+            }
+
+            _configs.Add(new ConfigEntry(header.Id.Index, config));
         }
 
         _headers.Add(header);

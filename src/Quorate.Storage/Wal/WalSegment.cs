@@ -11,6 +11,9 @@ internal sealed class WalSegment(ulong id, IFile file, int length, SegmentForm f
 {
     public const string Extension = ".wal";
 
+    // The length of the 64-bit id in a file name.
+    private const int HexDigits = 16;
+
     public ulong Id { get; } = id;
 
     public IFile File { get; } = Configure(file, form);
@@ -56,13 +59,21 @@ internal sealed class WalSegment(ulong id, IFile file, int length, SegmentForm f
     public static string NameOf(ulong id) => $"{id:x16}{Extension}";
 
     /// <summary>Parses the id from a segment's file name. Returns null for other names.</summary>
-    public static ulong? IdOf(string name) =>
-        name.Length == 16 + Extension.Length
-        && name.EndsWith(Extension, StringComparison.Ordinal)
-        && ulong.TryParse(name.AsSpan(0, 16), System.Globalization.NumberStyles.AllowHexSpecifier, null, out var id)
-        && NameOf(id) == name
-            ? id
-            : null;
+    public static ulong? IdOf(string name)
+    {
+        if (name.Length != HexDigits + Extension.Length || !name.EndsWith(Extension, StringComparison.Ordinal))
+        {
+            return null;
+        }
+
+        var digits = name.AsSpan(0, HexDigits);
+        if (!ulong.TryParse(digits, System.Globalization.NumberStyles.AllowHexSpecifier, null, out var id))
+        {
+            return null;
+        }
+
+        return NameOf(id) == name ? id : null;
+    }
 
     public void Dispose() => File.Dispose();
 
@@ -99,14 +110,25 @@ internal static class SegmentHeader
     private const uint Version = 3;
     private const int ChecksumOffset = 72;
 
+    // How the file was prepared; see SegmentForm.
+    private const uint ZeroedKind = 0;
+    private const uint RecycledKind = 1;
+    private const uint LinkableKind = 2;
+
     private static ReadOnlySpan<byte> Magic => "QWALSEG1"u8;
 
     public static byte[] Make(ulong id, int length, SegmentForm form, LogIdentity identity)
     {
+        var kind = form switch
+        {
+            { Recycled: true } => RecycledKind,
+            { IsLinkable: true } => LinkableKind,
+            _ => ZeroedKind,
+        };
         var bytes = new byte[form.Block];
         Magic.CopyTo(bytes);
         BinaryPrimitives.WriteUInt32LittleEndian(bytes.AsSpan(8), VersionOf(form.Block));
-        BinaryPrimitives.WriteUInt32LittleEndian(bytes.AsSpan(12), form.Recycled ? 1u : form.IsLinkable ? 2u : 0u);
+        BinaryPrimitives.WriteUInt32LittleEndian(bytes.AsSpan(12), kind);
         BinaryPrimitives.WriteUInt64LittleEndian(bytes.AsSpan(16), id);
         BinaryPrimitives.WriteInt64LittleEndian(bytes.AsSpan(24), length);
         identity.Write(bytes.AsSpan(32));
@@ -148,7 +170,7 @@ internal static class SegmentHeader
         CheckPlace(bytes, fileLength, path, id);
         var kind = BinaryPrimitives.ReadUInt32LittleEndian(bytes[12..]);
         var block = version == SmallBlocks ? FrameHeader.BlockMin : FrameHeader.BlockMax;
-        return new SegmentForm(block, Recycled: kind == 1) { IsLinkable = kind == 2 };
+        return new SegmentForm(block, Recycled: kind == RecycledKind) { IsLinkable = kind == LinkableKind };
     }
 
     /// <summary>The owner and the file length that a header states; null if it is damaged.</summary>
