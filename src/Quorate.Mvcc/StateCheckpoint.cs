@@ -175,7 +175,7 @@ internal sealed unsafe class StateCheckpoint : IDisposable
         dead[^1] >>= -segment.Info.Rows & 7;
         var (liveRows, liveBytes) = (0, 0L);
         Seek(segment.FirstRevision, segment.FirstRow, segment.LastRow);
-        while (Next() is var record && record is not null)
+        for (var record = Next(); record is not null; record = Next())
         {
             if (_floors.Keeps(record))
             {
@@ -278,12 +278,15 @@ internal sealed unsafe class StateCheckpoint : IDisposable
         // firstRow.
         (_records, _lastRow) = (RecordScan.From(_view.Root.Records, revision), lastRow);
         var ahead = _records;
-        while (ahead.Next() is var record && record is not null && record->Row < firstRow)
+        for (var record = ahead.Next(); record is not null && record->Row < firstRow; record = ahead.Next())
         {
             _records = ahead;
         }
     }
 
-    private Record* Next() =>
-        _records.Next() is var record && record is not null && record->Row <= _lastRow ? record : null;
+    private Record* Next()
+    {
+        var record = _records.Next();
+        return record is not null && record->Row <= _lastRow ? record : null;
+    }
 }

@@ -11,6 +11,11 @@ namespace Quorate.Mvcc;
 /// </remarks>
 public sealed class StateMachine : IDisposable
 {
+    // Compactions justify a checkpoint once they have freed both a quarter of a segment and a sixteenth of the kept
+    // bytes, so that frequent small compactions do not each cause one.
+    private const int FreedOfSegmentDivisor = 4;
+    private const int FreedOfKeptDivisor = 16;
+
     private readonly KvTable _table;
     private readonly RootBoard _board;
     private readonly WriteBatch _batch;
@@ -87,7 +92,7 @@ public sealed class StateMachine : IDisposable
     internal bool HasCompactedSinceCheckpoint =>
         _table.Segments is not null
         && _table.CompactedBytes - Volatile.Read(ref _checkpointedCompactedBytes)
-            >= Math.Max(Options.SegmentBytes / 4, _table.KeptBytes / 16);
+            >= Math.Max(Options.SegmentBytes / FreedOfSegmentDivisor, _table.KeptBytes / FreedOfKeptDivisor);
 
     /// <summary>
     /// Whether the last checkpoint left value files (segments) that should be rewritten. Thread-safe.

@@ -20,14 +20,18 @@ internal sealed class CommandApplier(WriteBatch batch)
         CommitLabel = null;
         _trace.Clear();
         batch.BeginEntry(entry);
+
+        // Authorize before looking up the request id, so that a denied request neither sees nor stores a result.
+        var authError = ApplyError.None;
+        if (entry.Kind == CommittedKind.Command && batch.Tables.Auth.IsEnabled)
+        {
+            authError = CommandPolicy.Authorize(batch, entry.Payload);
+        }
+
         var result = entry.Kind switch
         {
             CommittedKind.Noop => default,
-
-            // Authorize before looking up the request id, so that a denied request neither sees nor stores a result.
-            CommittedKind.Command when batch.Tables.Auth.IsEnabled
-                && CommandPolicy.Authorize(batch, entry.Payload) is var error and not ApplyError.None =>
-                new ApplyResult { Error = error },
+            CommittedKind.Command when authError != ApplyError.None => new ApplyResult { Error = authError },
             CommittedKind.Command when CommandHead.HasWriteId(entry.Payload.Span) => ApplyInSlot(entry),
             CommittedKind.Command when CommandHead.NamesRequest(entry.Payload.Span) => ApplyOnce(entry),
             CommittedKind.Command => ApplyCommand(entry),
@@ -162,11 +166,15 @@ internal sealed class CommandApplier(WriteBatch batch)
             return new ApplyResult { Error = ApplyError.Corrupt };
         }
 
-        if (PutReader.FindPlainBody(payload) is > 0 and var body)
+        var bodyOffset = PutReader.FindPlainBody(payload);
+        if (bodyOffset > 0)
         {
-            return PutReader.TryRead(payload[body..], out var put)
-                ? ApplyPut(put, entry.WantsResult)
-                : new ApplyResult { Error = ApplyError.Malformed };
+            if (!PutReader.TryRead(payload[bodyOffset..], out var put))
+            {
+                return new ApplyResult { Error = ApplyError.Malformed };
+            }
+
+            return ApplyPut(put, entry.WantsResult);
         }
 
         var headBytes = CommandHead.TryRead(payload, out _, out var kind, out var principal);
@@ -219,16 +227,34 @@ internal sealed class CommandApplier(WriteBatch batch)
 
     private ApplyResult ApplyPut(in PutReader put, bool wantsResult)
     {
-        var error = batch.Tables.Alarms.StopsPuts ? ApplyError.NoSpace
-            : batch.Tables.Claims.IsReserved(put.Key, []) ? ApplyError.Reserved
-            : PutApplier.Validate(batch, put);
-        if (error == ApplyError.None && LimitCheck.Of(batch, put) is { } exceeded)
+        var error = ValidatePut(put);
+        if (error != ApplyError.None)
+        {
+            return new ApplyResult { Error = error };
+        }
+
+        if (LimitCheck.Of(batch, put) is { } exceeded)
         {
             return ApplyResult.Of(exceeded);
         }
 
-        var previous = error == ApplyError.None ? PutApplier.Put(batch, put, wantsResult) : null;
-        return new ApplyResult { Error = error, Pending = previous is null ? null : new PendingResult(previous) };
+        var previous = PutApplier.Put(batch, put, wantsResult);
+        return new ApplyResult { Pending = previous is null ? null : new PendingResult(previous) };
+    }
+
+    private ApplyError ValidatePut(in PutReader put)
+    {
+        if (batch.Tables.Alarms.StopsPuts)
+        {
+            return ApplyError.NoSpace;
+        }
+
+        if (batch.Tables.Claims.IsReserved(put.Key, []))
+        {
+            return ApplyError.Reserved;
+        }
+
+        return PutApplier.Validate(batch, put);
     }
 
     private ApplyResult ApplyDeleteRange(DeleteRangeCommand delete, bool wantsResult)

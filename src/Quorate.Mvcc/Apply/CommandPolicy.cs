@@ -83,10 +83,16 @@ internal static class CommandPolicy
     {
         if (kind == CommandFormat.Put)
         {
-            return PutReader.TryRead(body.Span, out var put) ? CheckOf(put.Lease != 0).AllowsPut(put) : null;
+            if (!PutReader.TryRead(body.Span, out var put))
+            {
+                return null;
+            }
+
+            return CheckOf(mayUseLeases: put.Lease != 0).AllowsPut(put);
         }
 
-        return new CommandReader(body).ReadWhole(kind) is { } command ? CheckOf(true).Allows(command) : null;
+        var command = new CommandReader(body).ReadWhole(kind);
+        return command is null ? null : CheckOf(mayUseLeases: true).Allows(command);
 
         Check CheckOf(bool mayUseLeases) => new(
             user, mayUseLeases && !user.IsRoot ? batch.Leased : default,

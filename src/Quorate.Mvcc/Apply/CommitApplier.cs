@@ -16,11 +16,7 @@ internal sealed unsafe class CommitApplier(WriteBatch batch, CommitCommand commi
         var result = batch.Conflicts.Check(commit.Base, commit.Reads);
         if (result.Error == ApplyError.None)
         {
-            var error = Prepare();
-            result = error != ApplyError.None
-                ? new ApplyResult { Error = error }
-                : CheckLimits() is { } exceeded ? ApplyResult.Of(exceeded)
-                : new ApplyResult { Deleted = Write() };
+            result = PrepareAndWrite();
         }
 
         // Release the keys that the transaction reserved, and let compaction discard the revision that it read. Skip
@@ -31,6 +27,23 @@ internal sealed unsafe class CommitApplier(WriteBatch batch, CommitCommand commi
         }
 
         return result;
+    }
+
+    private ApplyResult PrepareAndWrite()
+    {
+        var error = Prepare();
+        if (error != ApplyError.None)
+        {
+            return new ApplyResult { Error = error };
+        }
+
+        if (CheckLimits() is { } exceeded)
+        {
+            return ApplyResult.Of(exceeded);
+        }
+
+        var deleted = Write();
+        return new ApplyResult { Deleted = deleted };
     }
 
     private ApplyError Prepare()
@@ -53,7 +66,8 @@ internal sealed unsafe class CommitApplier(WriteBatch batch, CommitCommand commi
 
         foreach (var put in commit.Puts)
         {
-            if (PutApplier.Validate(batch, PutReader.Of(put)) is var error and not ApplyError.None)
+            var error = PutApplier.Validate(batch, PutReader.Of(put));
+            if (error != ApplyError.None)
             {
                 return error;
             }
@@ -75,10 +89,14 @@ internal sealed unsafe class CommitApplier(WriteBatch batch, CommitCommand commi
             before = put.Value.Span;
             lease = put.Lease;
         }
-        else if (!_removes.Contains(adjust.Key.Span) && batch.Find(adjust.Key.Span) is var stored && stored is not null)
+        else if (!_removes.Contains(adjust.Key.Span))
         {
-            before = values.Read(stored);
-            lease = stored->Lease;
+            var stored = batch.Find(adjust.Key.Span);
+            if (stored is not null)
+            {
+                before = values.Read(stored);
+                lease = stored->Lease;
+            }
         }
 
         if (before.Length != sum.Length)

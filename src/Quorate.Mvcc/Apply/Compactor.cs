@@ -18,6 +18,9 @@ internal sealed unsafe class Compactor(KvTable table)
     // Limits the total size of the memory chunks that are merged into one, as a multiple of the chunk size.
     private const int RunChunksMax = 4;
 
+    // A chunk of at most a quarter of the normal size is worth merging even if all its records survive.
+    private const int SmallChunkDivisor = 4;
+
     private readonly RevisionLog _log = table.Log;
     private (HistoryFloors Floors, long Batch)? _noted;
 
@@ -133,8 +136,11 @@ internal sealed unsafe class Compactor(KvTable table)
         return false;
     }
 
-    private bool IsSparse(in ChunkPart part) =>
-        part.Chunk.DoubtfulBytes * 2 >= part.Bytes || part.Bytes <= _log.ChunkBytes / 4;
+    private bool IsSparse(in ChunkPart part)
+    {
+        var mayFreeHalf = part.Chunk.DoubtfulBytes * 2 >= part.Bytes;
+        return mayFreeHalf || part.Bytes <= _log.ChunkBytes / SmallChunkDivisor;
+    }
 
     // Tries to start a run: adjacent sparse chunks whose surviving records fit in one new chunk.
     private bool TryBeginRun(ref long examined)
@@ -159,9 +165,11 @@ internal sealed unsafe class Compactor(KvTable table)
         }
 
         examined++;
-        var freesMuch = keptBytes * 4 <= usedBytes * 3;
+
+        // Copying is worthwhile only if it frees enough memory or reduces the number of small chunks.
+        var freesAQuarter = keptBytes * 4 <= usedBytes * 3;
         var joinsSmall = count > 1 && usedBytes <= _log.ChunkBytes / 2;
-        if (count == 0 || (!freesMuch && !joinsSmall))
+        if (count == 0 || (!freesAQuarter && !joinsSmall))
         {
             return false;
         }

@@ -21,17 +21,24 @@ internal sealed unsafe class FloorApplier(WriteBatch batch)
     public ApplyError Compact(CompactCommand compact)
     {
         var revision = compact.Revision is { } asked ? new Revision(asked) : batch.Revision;
-        var error = revision <= LastCompaction ? ApplyError.Compacted
-            : revision > batch.Revision ? ApplyError.FutureRevision
-            : IsPinned(revision) ? ApplyError.Pinned
-            : ApplyError.None;
-        if (error == ApplyError.None)
+        if (revision <= LastCompaction)
         {
-            batch.HashEffect((ulong)revision.Value);
-            Advance(Table, revision, NowMs);
+            return ApplyError.Compacted;
         }
 
-        return error;
+        if (revision > batch.Revision)
+        {
+            return ApplyError.FutureRevision;
+        }
+
+        if (IsPinned(revision))
+        {
+            return ApplyError.Pinned;
+        }
+
+        batch.HashEffect((ulong)revision.Value);
+        Advance(Table, revision, NowMs);
+        return ApplyError.None;
     }
 
     public ApplyError Apply(Command? command)
@@ -169,8 +176,14 @@ internal sealed unsafe class FloorApplier(WriteBatch batch)
     // from a key version that a later compaction of another key range may discard.
     private FloorRange FloorAt(long revision)
     {
-        var (floors, scan) = (batch.Floors, RecordScan.From(batch.Records, revision));
-        while (revision > 0 && scan.Next() is var record && record is not null)
+        var floors = batch.Floors;
+        var scan = RecordScan.From(batch.Records, revision);
+        if (revision <= 0)
+        {
+            return new FloorRange([], revision, UnixMs: 0);
+        }
+
+        for (var record = scan.Next(); record is not null; record = scan.Next())
         {
             if (floors.Keeps(record))
             {
@@ -185,16 +198,25 @@ internal sealed unsafe class FloorApplier(WriteBatch batch)
     // returned, so they expire only when the first timestamped revision does.
     private long FindLastBefore(long unixMs)
     {
-        var (low, high) = (0L, batch.Revision.Value + 1);
+        var low = 0L;
+        var high = batch.Revision.Value + 1;
         while (low < high)
         {
             var middle = low + ((high - low) / 2);
             var next = RecordScan.From(batch.Records, middle).Next();
-            (low, high) = next is not null && TimeOf(next) < unixMs ? (middle + 1, high) : (low, middle);
+            if (next is not null && TimeOf(next) < unixMs)
+            {
+                low = middle + 1;
+            }
+            else
+            {
+                high = middle;
+            }
         }
 
-        var (floors, scan) = (batch.Floors, new ReverseScan(batch.Records, low, subRevision: 0));
-        while (scan.Next() is var record && record is not null && TimeOf(record) > 0)
+        var floors = batch.Floors;
+        var scan = new ReverseScan(batch.Records, low, subRevision: 0);
+        for (var record = scan.Next(); record is not null && TimeOf(record) > 0; record = scan.Next())
         {
             if (floors.Keeps(record))
             {

@@ -21,8 +21,14 @@ internal static class LeaseApplier
 
     private static ApplyResult ApplyToOne(WriteBatch batch, byte kind, ReadOnlySpan<byte> body, ulong index)
     {
-        if (body.Length != (kind == CommandFormat.LeaseRenew ? IdBytes : PairBytes)
-            || BinaryPrimitives.ReadInt64LittleEndian(body) is var id && id == 0)
+        var expectedBytes = kind == CommandFormat.LeaseRenew ? IdBytes : PairBytes;
+        if (body.Length != expectedBytes)
+        {
+            return new ApplyResult { Error = ApplyError.Malformed };
+        }
+
+        var id = BinaryPrimitives.ReadInt64LittleEndian(body);
+        if (id == 0)
         {
             return new ApplyResult { Error = ApplyError.Malformed };
         }
@@ -41,13 +47,19 @@ internal static class LeaseApplier
 
     private static ApplyResult Grant(WriteBatch batch, bool exists, Lease lease)
     {
-        var error = lease.TimeToLive <= 0 ? ApplyError.Malformed
-            : batch.Tables.Alarms.StopsPuts ? ApplyError.NoSpace
-            : exists ? ApplyError.LeaseExists
-            : ApplyError.None;
-        if (error != ApplyError.None)
+        if (lease.TimeToLive <= 0)
         {
-            return new ApplyResult { Error = error };
+            return new ApplyResult { Error = ApplyError.Malformed };
+        }
+
+        if (batch.Tables.Alarms.StopsPuts)
+        {
+            return new ApplyResult { Error = ApplyError.NoSpace };
+        }
+
+        if (exists)
+        {
+            return new ApplyResult { Error = ApplyError.LeaseExists };
         }
 
         lease = lease with { GrantRevision = batch.FeatureLevel >= Stamp.FirstLevel ? batch.Revision.Value : 0 };

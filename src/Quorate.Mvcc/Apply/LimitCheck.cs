@@ -131,13 +131,25 @@ internal sealed unsafe class LimitCheck
     private Range KeysIn(DeleteRangeCommand delete)
     {
         var from = CountBelow(delete.Key);
-        var to = KeyRange.IsSingle(delete.RangeEnd.Span) ? Search(delete.Key) + 1
-            : KeyRange.IsFromKey(delete.RangeEnd.Span) ? _keys.Count
-            : CountBelow(delete.RangeEnd);
+        var to = EndOf(delete);
         return from..Math.Max(from, to);
+    }
+
+    private int EndOf(DeleteRangeCommand delete)
+    {
+        if (KeyRange.IsSingle(delete.RangeEnd.Span))
+        {
+            return Search(delete.Key) + 1;
+        }
+
+        return KeyRange.IsFromKey(delete.RangeEnd.Span) ? _keys.Count : CountBelow(delete.RangeEnd);
     }
 
     private int Search(ReadOnlyMemory<byte> key) => _keys.BinarySearch(key, KeyRange.Order);
 
-    private int CountBelow(ReadOnlyMemory<byte> key) => Search(key) is var at && at >= 0 ? at : ~at;
+    private int CountBelow(ReadOnlyMemory<byte> key)
+    {
+        var at = Search(key);
+        return at >= 0 ? at : ~at;
+    }
 }

@@ -6,12 +6,18 @@ internal static unsafe class PutApplier
     /// <summary>
     /// Returns why a put must fail, or none. As in etcd, a missing lease is reported before a missing key.
     /// </summary>
-    public static ApplyError Validate(WriteBatch batch, in PutReader put) =>
-        ValidateLease(batch, put) is var error and not ApplyError.None ? error : ValidateKey(batch, put);
+    public static ApplyError Validate(WriteBatch batch, in PutReader put)
+    {
+        var error = ValidateLease(batch, put);
+        return error != ApplyError.None ? error : ValidateKey(batch, put);
+    }
 
     /// <summary>Checks a put in a transaction, where etcd reports a missing key before a missing lease.</summary>
-    public static ApplyError ValidateInTxn(WriteBatch batch, in PutReader put) =>
-        ValidateKey(batch, put) is var error and not ApplyError.None ? error : ValidateLease(batch, put);
+    public static ApplyError ValidateInTxn(WriteBatch batch, in PutReader put)
+    {
+        var error = ValidateKey(batch, put);
+        return error != ApplyError.None ? error : ValidateLease(batch, put);
+    }
 
     /// <summary>Reads the value that a put with ignore_value keeps. The key must exist.</summary>
     public static byte[] ReadStored(WriteBatch batch, ReadOnlySpan<byte> key)
@@ -34,9 +40,13 @@ internal static unsafe class PutApplier
 
         // The record can be null even though validation found the key: an earlier operation of the same transaction may
         // have deleted it.
-        var value = put.IgnoreValue && record is not null
-            ? stored is not null && record->ModRevision <= batch.Revision.Value ? stored : ReadStored(batch, put.Key)
-            : put.Value;
+        var value = put.Value;
+        if (put.IgnoreValue && record is not null)
+        {
+            var isStoredCurrent = stored is not null && record->ModRevision <= batch.Revision.Value;
+            value = isStoredCurrent ? stored : ReadStored(batch, put.Key);
+        }
+
         var lease = put.IgnoreLease && record is not null ? record->Lease : put.Lease;
         batch.Put(put.Key, value, lease);
         return previous;

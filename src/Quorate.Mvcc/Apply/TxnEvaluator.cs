@@ -22,7 +22,8 @@ internal struct TxnEvaluator(
     public ApplyResult Evaluate()
     {
         plan.Choose(body.Span, Before);
-        if (Check() is var error and not ApplyError.None)
+        var error = Check();
+        if (error != ApplyError.None)
         {
             return new ApplyResult { Error = error };
         }
@@ -43,7 +44,8 @@ internal struct TxnEvaluator(
         var readError = ApplyError.None;
         foreach (var step in plan.Steps)
         {
-            if (CheckWrite(step) is var error and not ApplyError.None)
+            var error = CheckWrite(step);
+            if (error != ApplyError.None)
             {
                 return error;
             }
@@ -129,8 +131,13 @@ internal struct TxnEvaluator(
                 var delete = (DeleteRangeCommand)Decode(step);
                 var deleted = batch.DeleteRange(delete.Key.Span, delete.RangeEnd.Span);
                 trace.Add(deleted);
-                return !wantsResult ? null
-                    : delete.PrevKv ? PendingRead.OfDelete(delete, position)
+                if (!wantsResult)
+                {
+                    return null;
+                }
+
+                return delete.PrevKv
+                    ? PendingRead.OfDelete(delete, position)
                     : new DeleteRangeOperationResult(deleted, []);
             case CommandFormat.Range:
                 return wantsResult ? PendingRead.OfRange(RangeOf(step), position) : null;

@@ -98,7 +98,8 @@ internal sealed class TxnPlan
             at += compare.Length;
         }
 
-        var (skipped, count) = succeeded ? (0L, successes) : (successes, failures);
+        var skipped = succeeded ? 0L : successes;
+        var count = succeeded ? successes : failures;
         _steps.Add(new Step(CommandFormat.Txn, Body: default, succeeded, (int)count));
         for (var i = 0; i < skipped + count && TryReadOperation(bytes, ref at, out var step); i++)
         {

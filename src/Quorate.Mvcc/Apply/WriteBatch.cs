@@ -253,7 +253,8 @@ internal sealed unsafe class WriteBatch(KvTable table, StateMachineOptions optio
         var stamp = FeatureLevel < Stamp.FirstLevel ? default : CommandHead.StampOf(_command.Span);
         if (_changes == 0 && stamp.IsKnown)
         {
-            if (Tables.Clock.Advance(LastStampMs, stamp.UnixMs) is var clock && clock != Tables.Clock)
+            var clock = Tables.Clock.Advance(LastStampMs, stamp.UnixMs);
+            if (clock != Tables.Clock)
             {
                 Replace(clock);
             }

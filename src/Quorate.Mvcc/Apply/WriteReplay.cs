@@ -26,7 +26,12 @@ internal sealed class WriteReplay(WriteSlots.Row first, ReadFloors floors)
             TxnCommand txn => Txn(txn),
             _ => null,
         };
-        return _isLost ? new ApplyResult { Error = ApplyError.RequestIdForgotten } : new ApplyResult
+        if (_isLost)
+        {
+            return new ApplyResult { Error = ApplyError.RequestIdForgotten };
+        }
+
+        return new ApplyResult
         {
             IsReplayed = true,
             Error = first.Error,

@@ -70,7 +70,7 @@ internal sealed record CheckpointRoot(IReadOnlyList<SegmentInfo> Segments, MetaR
         }
 
         var (state, buffer) = (new StateReader(options, versions: null), new byte[StepBytes]);
-        while (source(buffer) is > 0 and var read)
+        for (var read = source(buffer); read > 0; read = source(buffer))
         {
             state.Feed(buffer.AsSpan(0, read));
         }

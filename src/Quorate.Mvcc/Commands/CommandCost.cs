@@ -18,11 +18,19 @@ internal static class CommandCost
     {
         // A command with a request id counts as unbounded, because its cost depends on the table that detects duplicate
         // requests (SessionTable).
-        var headBytes = command is [CommandFormat.Version, _, var flags, ..] && CommandHead.ArePlain(flags)
-            ? CommandHead.TryRead(command, out _, out _, out _)
-            : 0;
+        if (command is not [CommandFormat.Version, _, var flags, ..] || !CommandHead.ArePlain(flags))
+        {
+            return Unbounded;
+        }
+
+        var headBytes = CommandHead.TryRead(command, out _, out _, out _);
+        if (headBytes == 0)
+        {
+            return Unbounded;
+        }
+
         var body = command[headBytes..];
-        return headBytes == 0 ? Unbounded : command[1] switch
+        return command[1] switch
         {
             CommandFormat.Put => IsPlainPut(body) ? 1 : Unbounded,
             CommandFormat.Txn => CountTxn(body),
@@ -60,11 +68,17 @@ internal static class CommandCost
     }
 
     // Returns the encoded length of a compare on a numeric field of one key, and 0 for any other compare.
-    private static long MeasureBriefCompare(ReadOnlySpan<byte> compare) =>
-        compare.Length >= CommandFormat.CompareFixedBytes && compare[0] != (byte)CompareTarget.Value
-        && compare[CompareLengthsOffset..] is var lengths && NumberAt(lengths, 1) + NumberAt(lengths, 2) == 0
-            ? CommandFormat.CompareFixedBytes + NumberAt(lengths, 0)
-            : 0;
+    private static long MeasureBriefCompare(ReadOnlySpan<byte> compare)
+    {
+        if (compare.Length < CommandFormat.CompareFixedBytes || compare[0] == (byte)CompareTarget.Value)
+        {
+            return 0;
+        }
+
+        var lengths = compare[CompareLengthsOffset..];
+        var hasOnlyKey = NumberAt(lengths, 1) + NumberAt(lengths, 2) == 0;
+        return hasOnlyKey ? CommandFormat.CompareFixedBytes + NumberAt(lengths, 0) : 0;
+    }
 
     // Returns an operation's encoded length if it is cheap to apply, and otherwise 0. Puts without IgnoreValue and
     // single-key deletes are cheap. So are all reads, because they run after apply, on the member that responds to the

@@ -85,16 +85,22 @@ public readonly record struct CommandHead(
 
         kind = source[1];
         var flags = source[2];
-        return flags == 0 ? CommandFormat.HeadBytes : TryReadParts(source, flags, out head, out principal);
+        if (flags == 0)
+        {
+            return CommandFormat.HeadBytes;
+        }
+
+        return TryReadParts(source, flags, out head, out principal);
     }
 
     internal int Write(Span<byte> target, byte kind, in Stamp stamp = default)
     {
+        var idFlag = Floor == 0 ? CommandFormat.RequestFlag : CommandFormat.WriteIdFlag;
         target[0] = CommandFormat.Version;
         target[1] = kind;
         target[2] = (byte)((Principal is null ? 0 : CommandFormat.PrincipalFlag)
             | (stamp.IsKnown ? CommandFormat.StampFlag : 0)
-            | (Session == 0 ? 0 : Floor == 0 ? CommandFormat.RequestFlag : CommandFormat.WriteIdFlag));
+            | (Session == 0 ? 0 : idFlag));
         stamp.Write(target[CommandFormat.HeadBytes..]);
         var at = CommandFormat.HeadBytes + stamp.Length;
         if (Principal is not null)
@@ -181,7 +187,8 @@ public readonly record struct CommandHead(
             return at;
         }
 
-        head = head with { Floor = BinaryPrimitives.TryReadUInt64LittleEndian(source[at..], out var read) ? read : 0 };
+        var floor = BinaryPrimitives.TryReadUInt64LittleEndian(source[at..], out var read) ? read : 0;
+        head = head with { Floor = floor };
         return head.Floor == 0 || NamesRequest(source) ? 0 : at + sizeof(ulong);
     }
 }

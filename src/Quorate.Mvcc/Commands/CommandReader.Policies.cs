@@ -15,5 +15,9 @@ internal partial struct CommandReader
         return policy;
     }
 
-    private long? ReadSetting() => Int64() is var setting and not PolicyCommand.Unchanged ? setting : null;
+    private long? ReadSetting()
+    {
+        var setting = Int64();
+        return setting == PolicyCommand.Unchanged ? null : setting;
+    }
 }

@@ -43,7 +43,11 @@ internal partial struct CommandReader(ReadOnlyMemory<byte> source)
     public MemberPublishCommand? ReadMemberPublish() => ReadWhole(CommandFormat.MemberPublish) as MemberPublishCommand;
 
     /// <summary>Reads the entire input as the body of a range operation; null if it is malformed.</summary>
-    public RangeQuery? ReadWholeRange() => ReadRange() is var query && Error is null && Remaining == 0 ? query : null;
+    public RangeQuery? ReadWholeRange()
+    {
+        var query = ReadRange();
+        return Error is null && Remaining == 0 ? query : null;
+    }
 
     private Command ReadBody(byte kind) => kind switch
     {

@@ -102,10 +102,15 @@ public static partial class CommandValidator
 
     // Checks a transaction together with all its nested ones. Each may be within the operation limit while their total
     // is far above it, so the total has its own limit.
-    private static CommandFault? CheckWhole(TxnCommand txn, CommandBounds bounds) =>
-        TxnSize.Of(txn).Exceeds(TxnSize.Limit(bounds.TxnOperationsMax)) ? TooManyOperations
-        : DuplicateKeyCheck.HasDuplicate(txn) ? DuplicateKey
-        : null;
+    private static CommandFault? CheckWhole(TxnCommand txn, CommandBounds bounds)
+    {
+        if (TxnSize.Of(txn).Exceeds(TxnSize.Limit(bounds.TxnOperationsMax)))
+        {
+            return TooManyOperations;
+        }
+
+        return DuplicateKeyCheck.HasDuplicate(txn) ? DuplicateKey : null;
+    }
 
     private static CommandFault? ValidateOperations(
         IReadOnlyList<TxnOperation> operations, int nestedMax, int depth)

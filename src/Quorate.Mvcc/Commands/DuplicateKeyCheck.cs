@@ -165,7 +165,14 @@ internal sealed class DuplicateKeyCheck
         while (low < high)
         {
             var middle = (low + high) >> 1;
-            (low, high) = _keys[middle].Span.SequenceCompareTo(key) < 0 ? (middle + 1, high) : (low, middle);
+            if (_keys[middle].Span.SequenceCompareTo(key) < 0)
+            {
+                low = middle + 1;
+            }
+            else
+            {
+                high = middle;
+            }
         }
 
         return low;

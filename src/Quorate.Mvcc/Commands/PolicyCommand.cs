@@ -26,14 +26,28 @@ internal sealed record PolicyCommand(
         IsForUser ? [MaxRequestsPerSecond, MaxWatchers, MaxLeases] : [KeepHistorySeconds, MaxBytes, MaxKeys];
 
     /// <summary>Why the command is invalid, or null.</summary>
-    public string? Problem =>
-        Name.Length > AuthLimits.NameBytesMax
-            ? $"the prefix or user of a policy must have at most {AuthLimits.NameBytesMax} bytes"
-        : IsForUser && (Name.IsEmpty || Name.Span[0] == 0 || !Utf8.IsValid(Name.Span))
-            ? "the user of a policy must be a user's name or a client's address"
-        : Settings.Min() < 0 ? "a setting of a policy must not be negative; use 0 to clear it"
-        : KeepHistorySeconds > KeepSecondsMax ? "history can be kept for at most 100 years"
-        : null;
+    public string? Problem
+    {
+        get
+        {
+            if (Name.Length > AuthLimits.NameBytesMax)
+            {
+                return $"the prefix or user of a policy must have at most {AuthLimits.NameBytesMax} bytes";
+            }
+
+            if (IsForUser && (Name.IsEmpty || Name.Span[0] == 0 || !Utf8.IsValid(Name.Span)))
+            {
+                return "the user of a policy must be a user's name or a client's address";
+            }
+
+            if (Settings.Min() < 0)
+            {
+                return "a setting of a policy must not be negative; use 0 to clear it";
+            }
+
+            return KeepHistorySeconds > KeepSecondsMax ? "history can be kept for at most 100 years" : null;
+        }
+    }
 
     public static PolicyCommand ForPrefix(
         ReadOnlyMemory<byte> prefix, long? keepHistorySeconds = null, long? maxBytes = null, long? maxKeys = null) =>

@@ -55,9 +55,12 @@ internal sealed class ChangeListing
     private static HistoryToken StartOf(ReadView view, HistoryQuery query, long nowMs)
     {
         var current = view.Revision.Value;
-        var since = query.From is not { } from ? 0
-            : from.TimeAt(nowMs) is { } first ? view.Root.RevisionAt(first - 1).After
-            : from.Revision ?? current;
+        var since = 0L;
+        if (query.From is { } from)
+        {
+            since = from.TimeAt(nowMs) is { } first ? view.Root.RevisionAt(first - 1).After : from.Revision ?? current;
+        }
+
         var until = query.To.TimeAt(nowMs) is { } last ? view.Root.RevisionAt(last).After - 1 : query.To.Revision;
         return new HistoryToken(since, Math.Min(until ?? current, current), State: 0);
     }

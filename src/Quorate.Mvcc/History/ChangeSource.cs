@@ -10,6 +10,9 @@ internal static class ChangeSource
     // decides whether to use the index or a scan.
     private const int VisitsPerKey = 8;
 
+    // A revision counts as large in proportion to the caller's work limit. See Scanner for how it is then read.
+    private const int LargeRevisionDivisor = 32;
+
     /// <summary>
     /// Lists the changes to the keys in <c>scope</c>, going backward from revision <c>until</c>. It uses the key index
     /// if there are few keys, and otherwise scans all records. Records that are compacted or belong to other keys are
@@ -19,7 +22,7 @@ internal static class ChangeSource
         ReadView view, SpanSet scope, long until, int visitsMax) =>
         FindNewest(view, scope, until, visitsMax) is { } newest
             ? Merge(newest)
-            : new Scanner(view, scope, until, largeChanges: visitsMax / 32).Visit();
+            : new Scanner(view, scope, until, largeChanges: visitsMax / LargeRevisionDivisor).Visit();
 
     /// <summary>The last change that one revision made to each key.</summary>
     public static IEnumerable<KeptVersion> Of(ReadView view, long revision) =>
@@ -119,9 +122,13 @@ internal static class ChangeSource
                 }
             }
 
-            return record is null
-                ? null
-                : (record->ModRevision, scope.Contains(Record.Key(record)) ? _kept.Of(record) : null);
+            if (record is null)
+            {
+                return null;
+            }
+
+            var change = scope.Contains(Record.Key(record)) ? _kept.Of(record) : null;
+            return (record->ModRevision, change);
         }
     }
 }

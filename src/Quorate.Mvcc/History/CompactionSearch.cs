@@ -36,10 +36,18 @@ internal static unsafe class CompactionSearch
             return account >= 0 && (from is null || HasRetention(policies, account)) ? upTo : null;
         }
 
-        if (amount == HistoryAmount.All || (upTo < root.Revision.Value
-            && root.OutdatedBytesAt(upTo + 1) is > 0 and var last && last - root.OutdatedBytesAt(found) < amount.Least))
+        if (amount == HistoryAmount.All)
         {
             return upTo;
+        }
+
+        if (upTo < root.Revision.Value)
+        {
+            var outdatedAtEnd = root.OutdatedBytesAt(upTo + 1);
+            if (outdatedAtEnd > 0 && outdatedAtEnd - root.OutdatedBytesAt(found) < amount.Least)
+            {
+                return upTo;
+            }
         }
 
         var revision = Scan(view, account, found, upTo, amount);
@@ -101,8 +109,11 @@ internal static unsafe class CompactionSearch
             .Where(start => IsUnkept(root.Tables.Policies, account, start))
             .Min(start => (long?)Math.Max(root.Floors.Of(start), Revision.Empty.Value));
 
-    private static bool IsUnkept(PolicyTable policies, int account, ReadOnlySpan<byte> key) =>
-        policies.Innermost(key) is var at && policies.NearestLimited(at) == account && policies.RetentionAt(at) == 0;
+    private static bool IsUnkept(PolicyTable policies, int account, ReadOnlySpan<byte> key)
+    {
+        var innermost = policies.Innermost(key);
+        return policies.NearestLimited(innermost) == account && policies.RetentionAt(innermost) == 0;
+    }
 
     private static bool HasRetention(PolicyTable policies, int account) => Enumerable.Range(0, policies.Prefixes.Length)
         .Any(at => policies.Prefixes[at].KeepHistorySeconds > 0 && policies.NearestLimited(at) == account);

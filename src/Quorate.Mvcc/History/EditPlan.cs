@@ -54,8 +54,14 @@ internal sealed class EditPlan
     public long Resolved { get; private set; }
 
     /// <summary>The time of that revision; 0 if it is unknown.</summary>
-    public unsafe long ResolvedMs => RecordScan.From(_view.Root.Records, Resolved).Next() is var record
-        && record is not null && record->ModRevision == Resolved ? _view.Root.TimeOf(record) : 0;
+    public unsafe long ResolvedMs
+    {
+        get
+        {
+            var record = RecordScan.From(_view.Root.Records, Resolved).Next();
+            return record is not null && record->ModRevision == Resolved ? _view.Root.TimeOf(record) : 0;
+        }
+    }
 
     /// <summary>
     /// A token that identifies this plan. A later edit that passes it either makes the same changes or fails.
@@ -178,10 +184,21 @@ internal sealed class EditPlan
     private HistoryFault? Delete(KeyEdit.Delete delete) => ForEach(
         delete.Rules.Select(delete.Keys).SelectMany(LiveKeys), latest => Change(new VersionPair(latest, After: null)));
 
-    private HistoryFault? Copy(KeyEdit.Copy copy) => !LiveKeys(copy.SourceKeys).Any()
-        ? new(HistoryError.NoSource, Key: copy.Source.ToArray())
-        : ForEach(LiveKeys(copy.SourceKeys), source => CopyKey(copy, source))
-            ?? ForEach(copy.Prunes ? LiveKeys(copy.DestinationKeys) : [], existing => PruneKey(copy, existing));
+    private HistoryFault? Copy(KeyEdit.Copy copy)
+    {
+        if (!LiveKeys(copy.SourceKeys).Any())
+        {
+            return new(HistoryError.NoSource, Key: copy.Source.ToArray());
+        }
+
+        if (ForEach(LiveKeys(copy.SourceKeys), source => CopyKey(copy, source)) is { } fault)
+        {
+            return fault;
+        }
+
+        var pruneCandidates = copy.Prunes ? LiveKeys(copy.DestinationKeys) : [];
+        return ForEach(pruneCandidates, existing => PruneKey(copy, existing));
+    }
 
     private HistoryFault? CopyKey(KeyEdit.Copy copy, KeptVersion source)
     {
@@ -209,7 +226,17 @@ internal sealed class EditPlan
         }
 
         _reads.AddRange(new KeySpan(key), new KeySpan(source.Key.ToArray()));
-        return (isUnchanged ? null : Write(pair)) ?? (copy.IsMove ? Write(new VersionPair(source, After: null)) : null);
+        if (!isUnchanged && Write(pair) is { } writeFault)
+        {
+            return writeFault;
+        }
+
+        if (copy.IsMove)
+        {
+            return Write(new VersionPair(source, After: null));
+        }
+
+        return null;
     }
 
     private HistoryFault? PruneKey(KeyEdit.Copy copy, KeptVersion existing)

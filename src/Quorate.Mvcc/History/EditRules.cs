@@ -33,10 +33,15 @@ internal sealed class EditRules(KeySpan[] exclude, bool includesLeased = false, 
     /// <param name="key">The key.</param>
     /// <param name="lease">The lease that the key has or would get; 0 if there is none.</param>
     /// <param name="isMembership">Recognizes the keys of membership tables; null if there are none.</param>
-    public SkipReason? Check(ReadOnlySpan<byte> key, long lease, Func<ReadOnlySpan<byte>, bool>? isMembership) =>
-        lease != 0 && !includesLeased ? SkipReason.Leased
-        : isMembership?.Invoke(key) == true ? SkipReason.Membership
-        : null;
+    public SkipReason? Check(ReadOnlySpan<byte> key, long lease, Func<ReadOnlySpan<byte>, bool>? isMembership)
+    {
+        if (lease != 0 && !includesLeased)
+        {
+            return SkipReason.Leased;
+        }
+
+        return isMembership?.Invoke(key) == true ? SkipReason.Membership : null;
+    }
 
     /// <summary>Finds a listed span outside the keys of an edit. It has no effect, so it is probably a typo.</summary>
     public KeySpan? FindStray(params KeySpan[] scope) => Listed

@@ -18,9 +18,19 @@ internal sealed class EditScope
         _parts = [.. SplitStore(view.Root).SelectMany(
             range => Keys.Intersect(range.Keys).Select(part => (part, range.Floor, range.IsPurged)))];
         var intact = _parts.FindAll(static part => !part.IsPurged);
-        (Limiting, Floor, _) = intact.Count > 0 ? intact.MaxBy(static part => part.Floor)
-            : _parts.Count > 0 ? _parts.MinBy(static part => part.Floor)
-            : (keys, view.History.FloorOf(keys.Key.Span, keys.RangeEnd.Span), false);
+        if (intact.Count > 0)
+        {
+            (Limiting, Floor, _) = intact.MaxBy(static part => part.Floor);
+        }
+        else if (_parts.Count > 0)
+        {
+            (Limiting, Floor, _) = _parts.MinBy(static part => part.Floor);
+        }
+        else
+        {
+            Limiting = keys;
+            Floor = view.History.FloorOf(keys.Key.Span, keys.RangeEnd.Span);
+        }
     }
 
     public SpanSet Keys { get; }
@@ -46,8 +56,9 @@ internal sealed class EditScope
         var compacted = Enumerable.Repeat(long.MaxValue, policies.Prefixes.Length).ToArray();
         foreach (var start in starts)
         {
-            if (policies.Innermost(start) is var inner && policies.NearestLimited(inner) is >= 0 and var account
-                && policies.RetentionAt(inner) == policies.RetentionAt(account))
+            var inner = policies.Innermost(start);
+            var account = policies.NearestLimited(inner);
+            if (account >= 0 && policies.RetentionAt(inner) == policies.RetentionAt(account))
             {
                 compacted[account] = Math.Min(compacted[account], floors.Of(start));
             }

@@ -38,8 +38,11 @@ internal sealed record EditWarning(EditWarningKind Kind, long Revision = 0, byte
     public static unsafe EditWarning? OfTime(StoreRoot root, long unixMs, long revision, long nowMs)
     {
         var next = RecordScan.From(root.Records, revision + 1).Next();
-        return StorePoint.IsClockBehind(root, nowMs) || (next is not null && root.TimeOf(next) != next->Stamp.UnixMs)
-            ? new(EditWarningKind.WrongClock, revision)
-            : root.RevisionAt(unixMs - 1).After < revision ? new(EditWarningKind.SharedTime, revision) : null;
+        if (StorePoint.IsClockBehind(root, nowMs) || (next is not null && root.TimeOf(next) != next->Stamp.UnixMs))
+        {
+            return new(EditWarningKind.WrongClock, revision);
+        }
+
+        return root.RevisionAt(unixMs - 1).After < revision ? new(EditWarningKind.SharedTime, revision) : null;
     }
 }

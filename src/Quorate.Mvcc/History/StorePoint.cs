@@ -30,11 +30,26 @@ internal readonly record struct StorePoint(long? Revision, long? UnixMs, long? A
         revision = time is null
             ? Revision ?? view.Revision.Value
             : view.History.RevisionAt(time.Value, keys.Key.Span, keys.RangeEnd.Span) ?? 0;
-        return revision > view.Revision.Value ? new(HistoryError.Future, revision)
-            : time > Math.Max(nowMs, view.Root.LastStampMs) + ToleranceMs
-                ? new(HistoryError.FutureTime) { NowMs = nowMs }
-            : AgoMs > 0 && IsClockBehind(view.Root, nowMs) ? new(HistoryError.ClockBehind) { NowMs = nowMs }
-            : revision >= oldest ? null
-            : new(time is null ? HistoryError.NotKept : HistoryError.TimeNotKept, revision) { Oldest = oldest };
+        if (revision > view.Revision.Value)
+        {
+            return new(HistoryError.Future, revision);
+        }
+
+        if (time > Math.Max(nowMs, view.Root.LastStampMs) + ToleranceMs)
+        {
+            return new(HistoryError.FutureTime) { NowMs = nowMs };
+        }
+
+        if (AgoMs > 0 && IsClockBehind(view.Root, nowMs))
+        {
+            return new(HistoryError.ClockBehind) { NowMs = nowMs };
+        }
+
+        if (revision < oldest)
+        {
+            return new(time is null ? HistoryError.NotKept : HistoryError.TimeNotKept, revision) { Oldest = oldest };
+        }
+
+        return null;
     }
 }

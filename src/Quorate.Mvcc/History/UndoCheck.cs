@@ -34,9 +34,11 @@ internal static class UndoCheck
     }
 
     /// <summary>Whether every change of a revision, and the version before it, is known to be readable.</summary>
-    public static bool IsAllKept(ReadView view, long revision) =>
-        KeptChanges(view, revision).Select(CountIfLast).FirstOrDefault() is > 0 and var count
-        && count == KeptChanges(view, revision).LongCount();
+    public static bool IsAllKept(ReadView view, long revision)
+    {
+        var count = KeptChanges(view, revision).Select(CountIfLast).FirstOrDefault();
+        return count > 0 && count == KeptChanges(view, revision).LongCount();
+    }
 
     private static IEnumerable<KeptVersion> KeptChanges(ReadView view, long revision)
     {
@@ -61,7 +63,7 @@ internal static class UndoCheck
     private static unsafe bool HasHiddenKeys(ReadView view, long revision)
     {
         var scan = RecordScan.From(view.Root.Records, revision);
-        while (scan.Next() is var record && record is not null && record->ModRevision == revision)
+        for (var record = scan.Next(); record is not null && record->ModRevision == revision; record = scan.Next())
         {
             if (!view.Shows(Record.Key(record)))
             {

@@ -34,8 +34,11 @@ internal readonly unsafe struct KvReader(
     }
 
     /// <summary>A key's latest record, which may be a tombstone; null if the key is not in the index.</summary>
-    public Record* FindLatest(ReadOnlySpan<byte> key) =>
-        FindInScope(key) is var value and not 0 ? index.RecordOf(value) : null;
+    public Record* FindLatest(ReadOnlySpan<byte> key)
+    {
+        var value = FindInScope(key);
+        return value == 0 ? null : index.RecordOf(value);
+    }
 
     /// <summary>The record that an index entry points to: the key's latest, which may be a tombstone.</summary>
     public Record* LatestAt(ulong value) => index.RecordOf(value);
@@ -44,17 +47,28 @@ internal readonly unsafe struct KvReader(
     /// Returns the key's previous record, or null. It also returns null if the given record is at or below
     /// <paramref name="floor"/>, the key's compact revision, because older records may have been freed.
     /// </summary>
-    public Record* Previous(Record* record, long floor) =>
-        record->ModRevision > floor && Volatile.Read(ref record->Previous) is not 0 and var previous
-            ? index.RecordOf(previous)
-            : null;
+    public Record* Previous(Record* record, long floor)
+    {
+        if (record->ModRevision <= floor)
+        {
+            return null;
+        }
+
+        var previous = Volatile.Read(ref record->Previous);
+        return previous == 0 ? null : index.RecordOf(previous);
+    }
 
     /// <summary>Given a key's index entry, returns the key's version at a revision, or null.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    public Record* VersionAt(ulong value, long revision) =>
-        !SeesNewest(revision) ? FollowChain(value, revision)
-        : (value & KeyIndex.TombstoneBit) != 0 ? null
-        : index.RecordOf(value);
+    public Record* VersionAt(ulong value, long revision)
+    {
+        if (!SeesNewest(revision))
+        {
+            return FollowChain(value, revision);
+        }
+
+        return (value & KeyIndex.TombstoneBit) != 0 ? null : index.RecordOf(value);
+    }
 
     /// <summary>
     /// Counts the keys of a range that exist at a revision. Counting at the newest revision uses only the index.

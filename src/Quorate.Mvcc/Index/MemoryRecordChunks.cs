@@ -30,7 +30,11 @@ internal sealed unsafe class MemoryRecordChunks(int chunkBytes, bool poison) : I
 
     public RecordChunk Open(int capacity, long bornIn)
     {
-        var number = _freeNumbers.Count > 0 ? _freeNumbers.Pop() : ++_lastNumber;
+        if (!_freeNumbers.TryPop(out var number))
+        {
+            number = ++_lastNumber;
+        }
+
         if (number == _addresses.Length)
         {
             Array.Resize(ref _chunks, number * 2);

@@ -84,7 +84,14 @@ internal sealed unsafe class RevisionLog(IRecordChunks chunks, int chunkBytes) :
         while (low < high)
         {
             var middle = (low + high) >> 1;
-            (low, high) = FirstOf(middle)->ModRevision <= revision ? (middle + 1, high) : (low, middle);
+            if (FirstOf(middle)->ModRevision <= revision)
+            {
+                low = middle + 1;
+            }
+            else
+            {
+                high = middle;
+            }
         }
 
         if (low == 0)

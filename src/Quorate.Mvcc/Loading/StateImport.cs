@@ -16,6 +16,10 @@ public sealed record StateImport(
 {
     private const int StepBytes = 64 << 10;
 
+    // Each optional part of a backup flips its own bit of the hash, so that every combination has its own cluster id.
+    private const ulong ExtrasHashBit = 1UL << 62;
+    private const ulong AuthHashBit = 1UL << 63;
+
     /// <summary>
     /// The revision that the last restore with <c>--bump-revision</c> jumped to, or 0. etcd records it as an entry
     /// without key or value. That entry survives every compaction and is part of HashKV.
@@ -37,7 +41,7 @@ public sealed record StateImport(
     /// restore by a release before feature level 8, which omits this data.
     /// </summary>
     internal StateImport WithExtras(IEnumerable<SavedStamp> stamps, PolicyTable policies, FloorTable floors) =>
-        this with { Stamps = stamps, Policies = policies, Floors = floors, Hash = Hash ^ (1UL << 62) };
+        this with { Stamps = stamps, Policies = policies, Floors = floors, Hash = Hash ^ ExtrasHashBit };
 
     /// <summary>
     /// Returns a copy without the history after the given revision. The caller must ensure that no key has been
@@ -85,7 +89,7 @@ public sealed record StateImport(
     /// which omits users and roles.
     /// </summary>
     internal StateImport WithAuth(AuthTable auth) =>
-        auth is { IsEmpty: true, Revision: 1 } ? this : this with { Auth = auth, Hash = Hash ^ (1UL << 63) };
+        auth is { IsEmpty: true, Revision: 1 } ? this : this with { Auth = auth, Hash = Hash ^ AuthHashBit };
 
     /// <summary>
     /// Returns a copy with <c>BumpMarker</c> set. The copy has a different <c>Hash</c>, which determines the cluster
@@ -150,6 +154,19 @@ public sealed record StateImport(
     private static KeyVersion DropValue(KeyVersion version) =>
         version.IsDelete ? version : version with { Kv = version.Kv with { Value = default } };
 
+    // Returns the lowest feature level that supports the backup's contents, so that every release restores the same
+    // state. A backup with users and roles gets a level that supports auth. Its permissions are therefore enforced at
+    // once, without waiting for a leader to raise the level.
+    private uint ComputeFeatureLevel(LeaseTable leases)
+    {
+        if (Stamps is not null)
+        {
+            return Stamp.FirstLevel;
+        }
+
+        return Auth == AuthTable.Empty ? leases.Level : Auth.Level;
+    }
+
     private StateMachine Load(StateMachineOptions options, bool withValues)
     {
         using var loader = new StateLoader(options);
@@ -166,11 +183,7 @@ public sealed record StateImport(
             Revision = Revision,
             CompactRevision = CompactRevision,
             Hash = Hash,
-
-            // Use the lowest feature level that supports the backup's contents, so that every release restores the same
-            // state. A backup with users and roles gets a level that supports auth. Its permissions are therefore
-            // enforced at once, without waiting for a leader to raise the level.
-            FeatureLevel = Stamps is not null ? Stamp.FirstLevel : Auth == AuthTable.Empty ? leases.Level : Auth.Level,
+            FeatureLevel = ComputeFeatureLevel(leases),
             Limits = StateLimits.Default,
             BumpMarker = BumpMarker,
             LastStampMs = lastStampMs,

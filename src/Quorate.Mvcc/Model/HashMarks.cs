@@ -32,8 +32,15 @@ public sealed class HashMarks
     }
 
     /// <summary>The hash at a position; null if no sample is kept for that position.</summary>
-    public ulong? At(ulong position) =>
-        _older is null || position > Newest ? null : position == Newest ? _hash : _older.At(position);
+    public ulong? At(ulong position)
+    {
+        if (_older is null || position > Newest)
+        {
+            return null;
+        }
+
+        return position == Newest ? _hash : _older.At(position);
+    }
 
     /// <summary>
     /// Returns a copy with this hash as the newest sample, and without obsolete samples. Position 0 is never sampled.

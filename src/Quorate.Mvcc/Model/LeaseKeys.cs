@@ -58,15 +58,24 @@ internal sealed class LeaseKeys
         public byte[]? FindFirst(long lease, byte[] from)
         {
             var at = CountBefore(lease, from);
-            return at < entries.Count && entries[at] is var entry && entry.Lease == lease ? entry.Key : null;
+            if (at >= entries.Count)
+            {
+                return null;
+            }
+
+            var entry = entries[at];
+            return entry.Lease == lease ? entry.Key : null;
         }
 
         /// <summary>How many keys a lease has.</summary>
         public int CountOf(long lease) =>
             (lease == long.MaxValue ? entries.Count : CountBefore(lease + 1, [])) - CountBefore(lease, []);
 
-        private int CountBefore(long lease, byte[] key) =>
-            entries.IndexOf(new Entry(lease, key)) is var found && found < 0 ? ~found : found;
+        private int CountBefore(long lease, byte[] key)
+        {
+            var found = entries.IndexOf(new Entry(lease, key));
+            return found < 0 ? ~found : found;
+        }
     }
 
     /// <summary>A key and the lease that it is attached to.</summary>

@@ -28,7 +28,11 @@ internal sealed class SpanSet
     /// <summary>The ranges in key order. Each has a range end, and none is empty.</summary>
     public IReadOnlyList<KeySpan> Ranges => _ranges;
 
-    public bool Contains(ReadOnlySpan<byte> key) => CountUpTo(key) is > 0 and var at && _ranges[at - 1].Contains(key);
+    public bool Contains(ReadOnlySpan<byte> key)
+    {
+        var count = CountUpTo(key);
+        return count > 0 && _ranges[count - 1].Contains(key);
+    }
 
     /// <summary>Whether the set and a span have any key in common.</summary>
     public bool Overlaps(KeySpan span)
@@ -87,7 +91,14 @@ internal sealed class SpanSet
         while (low < high)
         {
             var middle = (low + high) >> 1;
-            (low, high) = key.SequenceCompareTo(_ranges[middle].Key.Span) >= 0 ? (middle + 1, high) : (low, middle);
+            if (key.SequenceCompareTo(_ranges[middle].Key.Span) >= 0)
+            {
+                low = middle + 1;
+            }
+            else
+            {
+                high = middle;
+            }
         }
 
         return low;

@@ -97,10 +97,13 @@ internal readonly ref struct Stamp(long unixMs, AuthorKind kind, ReadOnlySpan<by
     public bool IsBy(ReadOnlySpan<byte> utf8Author)
     {
         Span<byte> hex = stackalloc byte[2 * sizeof(long)];
-        return Kind == AuthorKind.Lease
-            ? Lease.TryFormat(hex, out _, LeaseFormat, CultureInfo.InvariantCulture)
-                && utf8Author.TrimStart((byte)'0').SequenceEqual(hex.TrimStart((byte)'0'))
-            : utf8Author.SequenceEqual(Name);
+        if (Kind != AuthorKind.Lease)
+        {
+            return utf8Author.SequenceEqual(Name);
+        }
+
+        return Lease.TryFormat(hex, out _, LeaseFormat, CultureInfo.InvariantCulture)
+            && utf8Author.TrimStart((byte)'0').SequenceEqual(hex.TrimStart((byte)'0'));
     }
 
     public RevisionStamp Copy() => new(UnixMs, Kind, Author);

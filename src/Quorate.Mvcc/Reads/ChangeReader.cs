@@ -43,8 +43,14 @@ internal sealed unsafe class ChangeReader : IDisposable
     public PinnedVersion Version => new(_view.Root.Segments, _record);
 
     /// <summary>The key's previous version; null if there was none or it is compacted.</summary>
-    public PinnedVersion? PreviousVersion =>
-        FindPrevious(_record) is var before && before is not null ? new(_view.Root.Segments, before) : null;
+    public PinnedVersion? PreviousVersion
+    {
+        get
+        {
+            var before = FindPrevious(_record);
+            return before is not null ? new(_view.Root.Segments, before) : null;
+        }
+    }
 
     /// <summary>Identifies the current change, for <see cref="At"/>.</summary>
     public Mark Position => new((nint)_record);
@@ -131,7 +137,18 @@ internal sealed unsafe class ChangeReader : IDisposable
         // key twice, skip the first write.
         do
         {
-            _record = _found is null ? _scan.Next() : _nextFound < _found.Count ? (Record*)_found[_nextFound++] : null;
+            if (_found is null)
+            {
+                _record = _scan.Next();
+            }
+            else if (_nextFound < _found.Count)
+            {
+                _record = (Record*)_found[_nextFound++];
+            }
+            else
+            {
+                _record = null;
+            }
         }
         while (_record is not null && !Record.IsKept(_record, _oldest));
 

@@ -75,7 +75,7 @@ internal readonly unsafe struct ConflictFinder(
     {
         Record* least = null;
         var scan = RecordScan.From(records, since + 1);
-        while (scan.Next() is var record && record is not null)
+        for (var record = scan.Next(); record is not null; record = scan.Next())
         {
             var key = Record.Key(record);
             if ((least is null || key.SequenceCompareTo(Record.Key(least)) <= 0) && reads.Contains(key))

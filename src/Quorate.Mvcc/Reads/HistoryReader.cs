@@ -60,7 +60,7 @@ internal readonly struct HistoryReader(ReadView view)
 
     private unsafe KeptVersion? Next(ReverseScan scan, long from)
     {
-        while (scan.Next() is var record && record is not null && record->ModRevision >= from)
+        for (var record = scan.Next(); record is not null && record->ModRevision >= from; record = scan.Next())
         {
             if (_keys.Of(record) is { } change && view.Shows(change.Key))
             {

@@ -14,17 +14,29 @@ internal sealed class KeptKeys(KvReader reader, HistoryFloors floors)
     public StoreRoot? Root { get; init; }
 
     /// <summary>Returns the key version in a record, or null if the record is null or has been compacted.</summary>
-    public unsafe KeptVersion? Of(Record* record) =>
-        record is not null && floors.Of(Record.Key(record)) is var floor && Record.IsKept(record, floor)
-            ? new KeptVersion(this, record, floor)
-            : null;
+    public unsafe KeptVersion? Of(Record* record)
+    {
+        if (record is null)
+        {
+            return null;
+        }
+
+        var floor = floors.Of(Record.Key(record));
+        return Record.IsKept(record, floor) ? new KeptVersion(this, record, floor) : null;
+    }
 
     public unsafe KeptVersion? Latest(ReadOnlySpan<byte> key) => Of(reader.FindLatest(key));
 
     /// <summary>The newest change of each key in key order, including deletes.</summary>
-    public IEnumerable<KeptVersion> In(KeySpan keys) => !KeyRange.IsSingle(keys.RangeEnd.Span) ? Walk(keys)
-        : Latest(keys.Key.Span) is { } latest ? [latest]
-        : [];
+    public IEnumerable<KeptVersion> In(KeySpan keys)
+    {
+        if (!KeyRange.IsSingle(keys.RangeEnd.Span))
+        {
+            return Walk(keys);
+        }
+
+        return Latest(keys.Key.Span) is { } latest ? [latest] : [];
+    }
 
     private IEnumerable<KeptVersion> Walk(KeySpan keys)
     {

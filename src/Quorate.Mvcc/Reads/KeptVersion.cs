@@ -22,10 +22,14 @@ internal readonly unsafe struct KeptVersion(KeptKeys keys, Record* record, long 
     public Stamp Stamp => keys.Root!.StampOf(record);
 
     /// <summary>The previous put or delete of this key; null if the stored history has none.</summary>
-    public KeptVersion? Older =>
-        keys.Reader.Previous(record, floor) is var older && older is not null && Mvcc.Record.IsKept(older, floor)
-            ? new KeptVersion(keys, older, floor)
-            : null;
+    public KeptVersion? Older
+    {
+        get
+        {
+            var older = keys.Reader.Previous(record, floor);
+            return older is not null && Mvcc.Record.IsKept(older, floor) ? new KeptVersion(keys, older, floor) : null;
+        }
+    }
 
     /// <summary>
     /// The key's version at the revision before this change; null if the key did not exist then, or that version is no

@@ -251,9 +251,12 @@ public sealed class ReadView : IDisposable
     {
         var root = WholeRoot();
         error = RangeReader.ValidateRevision(revision, root.Revision, root.CompactRevision);
-        return error == ReadError.None
-            ? new KvHashScan(this, revision == 0 ? root.Revision.Value : revision)
-            : null;
+        if (error != ReadError.None)
+        {
+            return null;
+        }
+
+        return new KvHashScan(this, revision == 0 ? root.Revision.Value : revision);
     }
 
     /// <summary>Copies of all versions that compaction has not discarded, oldest first.</summary>
@@ -291,7 +294,7 @@ public sealed class ReadView : IDisposable
         ref RecordScan scan, ValueReader values, Func<long, uint, bool> reads, VersionSet set)
     {
         var floors = Root.Floors;
-        while (scan.Next() is var record && record is not null)
+        for (var record = scan.Next(); record is not null; record = scan.Next())
         {
             if (Record.IsKept(record, floors.Compact)
                 ? set.HasFlag(VersionSet.Uncompacted)

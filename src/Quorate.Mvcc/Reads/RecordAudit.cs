@@ -67,7 +67,7 @@ public sealed class RecordAudit
         var scan = RecordScan.From(view.Root.Records, _next);
         using var values = ValueReader.ForScan(view.Root.Segments);
         var read = 0L;
-        while (scan.Next() is var record && record is not null && (ulong)record->ModRevision <= _last)
+        for (var record = scan.Next(); record is not null && (ulong)record->ModRevision <= _last; record = scan.Next())
         {
             if (record->ModRevision > _next)
             {

@@ -26,8 +26,14 @@ internal sealed unsafe class VersionCursor(ReadView view, long revision, bool is
     /// The revision that overwrote or deleted the version at the cursor. Null if that had not happened as of the view's
     /// revision.
     /// </summary>
-    public long? SupersededAt =>
-        Volatile.Read(ref _record->SupersededAt) is > 0 and var at && at <= view.Revision.Value ? at : null;
+    public long? SupersededAt
+    {
+        get
+        {
+            var at = Volatile.Read(ref _record->SupersededAt);
+            return at > 0 && at <= view.Revision.Value ? at : null;
+        }
+    }
 
     /// <summary>Moves to the next version. Returns false if there is none.</summary>
     public bool MoveNext()

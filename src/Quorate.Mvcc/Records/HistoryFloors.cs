@@ -78,7 +78,14 @@ internal readonly record struct HistoryFloors(FloorRange[] Ranges, long Compact)
         while (low < high)
         {
             var middle = (low + high + 1) >> 1;
-            (low, high) = key.SequenceCompareTo(Ranges[middle].Start) >= 0 ? (middle, high) : (low, middle - 1);
+            if (key.SequenceCompareTo(Ranges[middle].Start) >= 0)
+            {
+                low = middle;
+            }
+            else
+            {
+                high = middle - 1;
+            }
         }
 
         return low;

@@ -88,8 +88,13 @@ internal readonly ref struct KvRow
     {
         BinaryPrimitives.WriteInt64LittleEndian(target, ModRevision);
         BinaryPrimitives.WriteUInt32LittleEndian(target[8..], SubRevision);
-        target[12] = (byte)((IsTombstone ? StateFormat.TombstoneFlag : 0)
-            | (Stamp.IsKnown ? StateFormat.StampFlag | (EndsRevision ? StateFormat.EndFlag : 0) : 0));
+        var flags = IsTombstone ? StateFormat.TombstoneFlag : 0;
+        if (Stamp.IsKnown)
+        {
+            flags |= StateFormat.StampFlag | (EndsRevision ? StateFormat.EndFlag : 0);
+        }
+
+        target[12] = (byte)flags;
         BinaryPrimitives.WriteInt64LittleEndian(target[13..], CreateRevision);
         BinaryPrimitives.WriteInt64LittleEndian(target[21..], Version);
         BinaryPrimitives.WriteInt64LittleEndian(target[29..], Lease);

@@ -43,7 +43,7 @@ internal unsafe struct RecordScan(RecordSequence records)
 
         var scan = new RecordScan(records) { _next = Math.Max(low - 1, 0) };
         scan.PassOlderThan(revision);
-        while (scan.Next() is var record && record is not null)
+        for (var record = scan.Next(); record is not null; record = scan.Next())
         {
             if (record->ModRevision >= revision)
             {

@@ -20,7 +20,14 @@ internal sealed unsafe class ReverseScan
         {
             var middle = (low + high) >> 1;
             var (chunk, start, _) = records.Parts[middle];
-            (low, high) = IsBeforeEnd(chunk.Address + start) ? (middle + 1, high) : (low, middle);
+            if (IsBeforeEnd(chunk.Address + start))
+            {
+                low = middle + 1;
+            }
+            else
+            {
+                high = middle;
+            }
         }
 
         _partsLeft = low;

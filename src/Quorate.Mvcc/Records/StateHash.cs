@@ -10,11 +10,13 @@ namespace Quorate.Mvcc;
 /// </summary>
 internal struct StateHash(ulong value)
 {
+    // Members compare their hashes, so these numbers must be the same in every release.
     private const ulong Multiplier = 0x9E3779B97F4A7C15;
+    private const int RotationBits = 29;
 
     public ulong Value { get; private set; } = value;
 
-    public void Add(ulong number) => Value = (BitOperations.RotateLeft(Value, 29) ^ number) * Multiplier;
+    public void Add(ulong number) => Value = (BitOperations.RotateLeft(Value, RotationBits) ^ number) * Multiplier;
 
     public void Add(long number) => Add((ulong)number);
 
@@ -26,7 +28,7 @@ internal struct StateHash(ulong value)
         var words = MemoryMarshal.Cast<byte, ulong>(bytes);
         foreach (var word in words)
         {
-            hash = (BitOperations.RotateLeft(hash, 29) ^ word) * Multiplier;
+            hash = (BitOperations.RotateLeft(hash, RotationBits) ^ word) * Multiplier;
         }
 
         Value = hash;

@@ -5,7 +5,8 @@ namespace Quorate.Mvcc;
 /// </summary>
 internal static class RewritePlan
 {
-    // Frequent checkpoints leave small segments. This many in a row are merged.
+    // Frequent checkpoints leave small segments, below a quarter of the full size. SmallRunMin in a row are merged.
+    private const int SmallSegmentDivisor = 4;
     private const int SmallRunMin = 8;
 
     /// <summary>Returns, for each segment, whether to rewrite it. Older segments are chosen first.</summary>
@@ -65,7 +66,7 @@ internal static class RewritePlan
     // A segment with a damaged value cannot be rewritten, because that value cannot be copied.
     private static bool IsCandidate(Segment segment, int segmentBytes, ulong firstCleanId) =>
         segment.File.Damage != SegmentDamage.Value
-        && (NeedsRewrite(segment, firstCleanId) || segment.Info.FileBytes < segmentBytes / 4);
+        && (NeedsRewrite(segment, firstCleanId) || segment.Info.FileBytes < segmentBytes / SmallSegmentDivisor);
 
     // A segment is rewritten once a third of its bytes are no longer needed. This threshold keeps the files within 1.5
     // times the size of their live data, and a rewrite copies at most two bytes for each byte that it frees.

@@ -69,7 +69,8 @@ internal sealed class SegmentIndex : IDisposable
 
     private static void Require(ISegmentFile file, SegmentInfo info, uint checksum)
     {
-        if (file.Length is var length && length != info.FileBytes)
+        var length = file.Length;
+        if (length != info.FileBytes)
         {
             throw file.IndexDamaged(0, $"the file has {length} bytes instead of {info.FileBytes}");
         }

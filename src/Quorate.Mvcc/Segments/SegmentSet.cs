@@ -23,7 +23,14 @@ internal sealed record SegmentSet(
         while (low < high)
         {
             var middle = (low + high + 1) >> 1;
-            (low, high) = Files[middle].FirstRow <= row ? (middle, high) : (low, middle - 1);
+            if (Files[middle].FirstRow <= row)
+            {
+                low = middle;
+            }
+            else
+            {
+                high = middle - 1;
+            }
         }
 
         var segment = Files[low];
@@ -37,7 +44,14 @@ internal sealed record SegmentSet(
         while (low < high)
         {
             var middle = (low + high + 1) >> 1;
-            (low, high) = Tail[middle].FirstRow <= row ? (middle, high) : (low, middle - 1);
+            if (Tail[middle].FirstRow <= row)
+            {
+                low = middle;
+            }
+            else
+            {
+                high = middle - 1;
+            }
         }
 
         return Tail[low].Read(row, length);

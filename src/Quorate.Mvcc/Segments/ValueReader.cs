@@ -34,9 +34,15 @@ internal sealed unsafe class ValueReader : IDisposable
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static bool TryReadFromMemory(SegmentSet? segments, Record* record, out ReadOnlySpan<byte> value)
     {
-        value = segments is null ? Record.InlineValue(record)
-            : record->Row >= segments.TailStart ? segments.ReadTail(record->Row, record->ValueLength)
-            : [];
+        if (segments is null)
+        {
+            value = Record.InlineValue(record);
+        }
+        else
+        {
+            value = record->Row >= segments.TailStart ? segments.ReadTail(record->Row, record->ValueLength) : [];
+        }
+
         return value.Length == record->ValueLength;
     }
 
@@ -71,11 +77,19 @@ internal sealed unsafe class ValueReader : IDisposable
 
     /// <summary>The value of a record for which <see cref="TryReadFromMemory"/> has failed.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    public ReadOnlySpan<byte> ReadStored(Record* record) =>
-        !_isScan && _files.Borrow(record->ValueLength) is var copy
-        && _segments!.Cache.TryRead(record->Row, record->Checksum, copy)
-            ? copy
-            : ReadFile(record);
+    public ReadOnlySpan<byte> ReadStored(Record* record)
+    {
+        if (!_isScan)
+        {
+            var copy = _files.Borrow(record->ValueLength);
+            if (_segments!.Cache.TryRead(record->Row, record->Checksum, copy))
+            {
+                return copy;
+            }
+        }
+
+        return ReadFile(record);
+    }
 
     /// <summary>Reads a record's value, and returns it together with the key and metadata.</summary>
     public StoredKeyValue Show(Record* record) => Record.Show(record, Read(record));

@@ -57,15 +57,25 @@ internal static class StampList
     private static unsafe SavedStamp? Next(StoreRoot root, ref RecordScan scan)
     {
         Record* last = null;
-        var (ahead, floors) = (scan, root.Floors);
-        while (ahead.Next() is var record && record is not null
-            && (last is null || record->ModRevision == last->ModRevision))
+        var ahead = scan;
+        var floors = root.Floors;
+        for (var record = ahead.Next(); record is not null; record = ahead.Next())
         {
+            if (last is not null && record->ModRevision != last->ModRevision)
+            {
+                break;
+            }
+
             last = floors.Keeps(record) ? record : last;
             scan = ahead;
         }
 
-        return last is null ? null : new SavedStamp(
-            last->ModRevision, last->EndsRevision ? last->SubRevision + 1 : 0, root.StampOf(last).ToBytes());
+        if (last is null)
+        {
+            return null;
+        }
+
+        var changes = last->EndsRevision ? last->SubRevision + 1 : 0;
+        return new SavedStamp(last->ModRevision, changes, root.StampOf(last).ToBytes());
     }
 }

@@ -47,13 +47,21 @@ internal sealed class StateTableOrder(ReplicatedTables tables)
         _place = place;
     }
 
-    private int PlaceOf(string name) => name switch
+    private int PlaceOf(string name)
     {
-        StateFormat.Meta => MetaPlace,
-        StateFormat.Kv => KvPlace,
-        _ when tables.Find(name) is var at and >= 0 => FirstPlace + at,
-        _ => -1,
-    };
+        if (name == StateFormat.Meta)
+        {
+            return MetaPlace;
+        }
+
+        if (name == StateFormat.Kv)
+        {
+            return KvPlace;
+        }
+
+        var at = tables.Find(name);
+        return at >= 0 ? FirstPlace + at : -1;
+    }
 
     private int VersionOf(int place) => place switch
     {

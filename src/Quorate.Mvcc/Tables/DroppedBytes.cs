@@ -83,7 +83,7 @@ internal sealed unsafe class DroppedBytes
         foreach (var (first, last) in _revisions)
         {
             var scan = RecordScan.From(records, first);
-            while (scan.Next() is var record && record is not null && record->ModRevision <= last)
+            for (var record = scan.Next(); record is not null && record->ModRevision <= last; record = scan.Next())
             {
                 var (from, to) = (_from.Of(Record.Key(record)), _to.Of(Record.Key(record)));
                 var previous = _reader.Previous(record, from);

@@ -21,10 +21,20 @@ internal sealed record ExceededLimit(byte[] Prefix, bool IsKeys, long Max)
     /// Returns the limit that a change would exceed, or null. The key count and the size are each checked only if the
     /// change increases them.
     /// </summary>
-    public static ExceededLimit? Of(PrefixPolicy policy, PrefixUsage used, PrefixUsage change) =>
-        Exceeds(used.Keys, change.Keys, policy.MaxKeys) ? new(policy.Prefix, IsKeys: true, policy.MaxKeys)
-        : Exceeds(used.Bytes, change.Bytes, policy.MaxBytes) ? new(policy.Prefix, IsKeys: false, policy.MaxBytes)
-        : null;
+    public static ExceededLimit? Of(PrefixPolicy policy, PrefixUsage used, PrefixUsage change)
+    {
+        if (Exceeds(used.Keys, change.Keys, policy.MaxKeys))
+        {
+            return new(policy.Prefix, IsKeys: true, policy.MaxKeys);
+        }
+
+        if (Exceeds(used.Bytes, change.Bytes, policy.MaxBytes))
+        {
+            return new(policy.Prefix, IsKeys: false, policy.MaxBytes);
+        }
+
+        return null;
+    }
 
     /// <summary>Decodes a limit. Returns null if the bytes are not exactly one valid encoded limit.</summary>
     public static ExceededLimit? Read(ReadOnlySpan<byte> bytes) =>

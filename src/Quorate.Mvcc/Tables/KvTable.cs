@@ -295,8 +295,11 @@ internal sealed unsafe class KvTable : IVersionSink, IDisposable
         return keys;
     }
 
-    private long OutdatedAt(long compact) =>
-        Log.LastAt(compact) is var last && last is not null ? last->OutdatedBytes : _givenUpBytes;
+    private long OutdatedAt(long compact)
+    {
+        var last = Log.LastAt(compact);
+        return last is not null ? last->OutdatedBytes : _givenUpBytes;
+    }
 
     private static ulong ValueOf(Record* record, ulong position) =>
         position | (record->IsTombstone ? KeyIndex.TombstoneBit : 0);

@@ -20,17 +20,23 @@ internal readonly record struct RevisionBounds(long AtOrBefore, long After, long
     public static unsafe RevisionBounds Find(StoreRoot root, long unixMs)
     {
         var found = new RevisionBounds(0, root.Revision.Value + 1, 0);
-        for (var (low, high) = (Revision.Empty.Value, found.After); low < high;)
+        var low = Revision.Empty.Value;
+        var high = found.After;
+        while (low < high)
         {
             var middle = low + ((high - low) / 2);
             var record = RecordScan.From(root.Records, middle).Next();
             if (record is null)
             {
                 high = middle;
+                continue;
             }
-            else if (root.TimeOf(record) is var time && time > Math.Max(0, unixMs))
+
+            var time = root.TimeOf(record);
+            if (time > Math.Max(0, unixMs))
             {
-                (high, found) = (middle, found with { After = record->ModRevision, AfterMs = time });
+                high = middle;
+                found = found with { After = record->ModRevision, AfterMs = time };
             }
             else
             {

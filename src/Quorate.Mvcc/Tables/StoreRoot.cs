@@ -156,12 +156,18 @@ internal sealed record StoreRoot
     public unsafe long TimeOf(Record* record) => Tables.Clock.Cap(record->ModRevision, record->Stamp.UnixMs);
 
     /// <summary>The time of the first stored change from a revision on, or 0. The view must be open.</summary>
-    public unsafe long TimeFrom(long revision) =>
-        RecordScan.From(Records, revision).Next() is var record && record is not null ? TimeOf(record) : 0;
+    public unsafe long TimeFrom(long revision)
+    {
+        var record = RecordScan.From(Records, revision).Next();
+        return record is not null ? TimeOf(record) : 0;
+    }
 
     /// <summary>The <see cref="Record.OutdatedBytes"/> at the start of a revision. The view must be open.</summary>
-    public unsafe long OutdatedBytesAt(long revision) =>
-        RecordScan.From(Records, revision).Next() is var record && record is not null ? record->OutdatedBytes : 0;
+    public unsafe long OutdatedBytesAt(long revision)
+    {
+        var record = RecordScan.From(Records, revision).Next();
+        return record is not null ? record->OutdatedBytes : 0;
+    }
 
     /// <inheritdoc cref="RevisionBounds.Find"/>
     public RevisionBounds RevisionAt(long unixMs) => RevisionBounds.Find(this, unixMs);

@@ -82,7 +82,14 @@ internal sealed class AuthRole : INamed
         {
             var middle = (low + high) >> 1;
             var order = key.SequenceCompareTo(_permissions[middle].Key);
-            (low, high) = order > 0 || (order == 0 && orEqual) ? (middle + 1, high) : (low, middle);
+            if (order > 0 || (order == 0 && orEqual))
+            {
+                low = middle + 1;
+            }
+            else
+            {
+                high = middle;
+            }
         }
 
         return low;

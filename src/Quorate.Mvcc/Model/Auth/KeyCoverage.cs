@@ -29,7 +29,14 @@ internal sealed class KeyCoverage
         while (low < high)
         {
             var middle = (low + high) >> 1;
-            (low, high) = key.SequenceCompareTo(_ranges[middle].Start) >= 0 ? (middle + 1, high) : (low, middle);
+            if (key.SequenceCompareTo(_ranges[middle].Start) >= 0)
+            {
+                low = middle + 1;
+            }
+            else
+            {
+                high = middle;
+            }
         }
 
         end = low > 0 ? _ranges[low - 1].End : null;

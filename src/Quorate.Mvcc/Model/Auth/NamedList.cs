@@ -48,14 +48,30 @@ internal sealed class NamedList<T> : IReadOnlyList<T>
     public T this[int index] => _items[index];
 
     /// <summary>The item with this name, or null.</summary>
-    public T? Find(ReadOnlySpan<char> name) =>
-        _lastFound is { } last && name.SequenceEqual(last.Name) ? last
-        : IndexOf(name) is var at and >= 0 ? _lastFound = _items[at]
-        : null;
+    public T? Find(ReadOnlySpan<char> name)
+    {
+        if (_lastFound is { } last && name.SequenceEqual(last.Name))
+        {
+            return last;
+        }
+
+        var at = IndexOf(name);
+        if (at < 0)
+        {
+            return null;
+        }
+
+        var found = _items[at];
+        _lastFound = found;
+        return found;
+    }
 
     /// <summary>The list with an item added, or replacing the one with its name.</summary>
-    public NamedList<T> With(T item) =>
-        IndexOf(item.Name) is var at && at < 0 ? new(_items.Insert(~at, item)) : new(_items.SetItem(at, item));
+    public NamedList<T> With(T item)
+    {
+        var at = IndexOf(item.Name);
+        return at < 0 ? new(_items.Insert(~at, item)) : new(_items.SetItem(at, item));
+    }
 
     /// <summary>Returns a copy of the list without the given item, which must exist.</summary>
     public NamedList<T> Without(T item) => new(_items.RemoveAt(IndexOf(item.Name)));
@@ -76,7 +92,14 @@ internal sealed class NamedList<T> : IReadOnlyList<T>
                 return middle;
             }
 
-            (low, high) = order > 0 ? (middle + 1, high) : (low, middle);
+            if (order > 0)
+            {
+                low = middle + 1;
+            }
+            else
+            {
+                high = middle;
+            }
         }
 
         return ~low;

@@ -43,9 +43,11 @@ internal sealed class SimpleTokens
         ImmutableSortedDictionary.Create<TokenHash, SimpleToken>(Comparer<TokenHash>.Create(
             static (one, other) => (one.High, one.Low).CompareTo((other.High, other.Low)))),
         SortedBy(static (one, other) => one.Index.CompareTo(other.Index)),
-        SortedBy(static (one, other) => string.CompareOrdinal(one.User, other.User) is var order and not 0
-            ? order
-            : one.Index.CompareTo(other.Index)));
+        SortedBy(static (one, other) =>
+        {
+            var order = string.CompareOrdinal(one.User, other.User);
+            return order != 0 ? order : one.Index.CompareTo(other.Index);
+        }));
 
     private readonly ImmutableSortedDictionary<TokenHash, SimpleToken> _byHash;
     private readonly ImmutableSortedSet<SimpleToken> _byIndex;
@@ -66,9 +68,16 @@ internal sealed class SimpleTokens
     public SimpleTokens With(SimpleToken token)
     {
         var (first, count) = RangeOf(token.User);
-        var kept = count >= AuthLimits.TokensPerUserMax ? Without([_byUser[first]])
-            : _byIndex.Count >= AuthLimits.TokensMax ? Without([_byIndex[0]])
-            : this;
+        var kept = this;
+        if (count >= AuthLimits.TokensPerUserMax)
+        {
+            kept = Without([_byUser[first]]);
+        }
+        else if (_byIndex.Count >= AuthLimits.TokensMax)
+        {
+            kept = Without([_byIndex[0]]);
+        }
+
         return new(kept._byHash.Add(token.Hash, token), kept._byIndex.Add(token), kept._byUser.Add(token));
     }
 

@@ -57,8 +57,11 @@ internal unsafe struct CompareCost
             if (!KeyRange.IsSingle(compare.RangeEnd.Span))
             {
                 AddRange(compare, reader);
+                continue;
             }
-            else if (reader.Find(compare.Key.Span, KvReader.Newest) is var record && record is not null)
+
+            var record = reader.Find(compare.Key.Span, KvReader.Newest);
+            if (record is not null)
             {
                 _bytes += record->ValueLength;
             }

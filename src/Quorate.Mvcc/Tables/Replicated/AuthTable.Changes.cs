@@ -32,11 +32,25 @@ internal sealed partial class AuthTable
     private bool IsOverLimit => Users.Count > AuthLimits.UsersMax || Roles.Count > AuthLimits.RolesMax
         || Grants.Count > AuthLimits.RoleGrantsMax || PermissionBytes > AuthLimits.PermissionBytesMax;
 
-    private Change Enable() =>
-        IsEnabled ? this
-        : Users.Find(Root) is not { } root ? ApplyError.RootUserMissing
-        : !root.Roles.Contains(Root) ? ApplyError.RootRoleMissing
-        : new AuthTable(this) { IsEnabled = true };
+    private Change Enable()
+    {
+        if (IsEnabled)
+        {
+            return this;
+        }
+
+        if (Users.Find(Root) is not { } root)
+        {
+            return ApplyError.RootUserMissing;
+        }
+
+        if (!root.Roles.Contains(Root))
+        {
+            return ApplyError.RootRoleMissing;
+        }
+
+        return new AuthTable(this) { IsEnabled = true };
+    }
 
     private AuthTable Disable() => IsEnabled
         ? new AuthTable(this) { IsEnabled = false, Revision = Revision + 1, Tokens = SimpleTokens.Empty }
@@ -46,23 +60,49 @@ internal sealed partial class AuthTable
     {
         var hash = add.NoPassword ? [] : add.PasswordHash.ToArray();
         var user = new AuthUser(add.User, hash, add.NoPassword, Revision + 1, Revision + 1);
-        return add.User.Length == 0 ? ApplyError.UserNameEmpty
-            : !IsValidName(add.User) ? ApplyError.InvalidAuthName
-            : Users.Find(add.User) is not null ? ApplyError.UserExists
-            : hash.Length > AuthLimits.PasswordHashBytesMax ? ApplyError.PasswordHashTooLong
-            : new AuthTable(this) { Revision = Revision + 1, Users = Users.With(user) };
+        if (add.User.Length == 0)
+        {
+            return ApplyError.UserNameEmpty;
+        }
+
+        if (!IsValidName(add.User))
+        {
+            return ApplyError.InvalidAuthName;
+        }
+
+        if (Users.Find(add.User) is not null)
+        {
+            return ApplyError.UserExists;
+        }
+
+        if (hash.Length > AuthLimits.PasswordHashBytesMax)
+        {
+            return ApplyError.PasswordHashTooLong;
+        }
+
+        return new AuthTable(this) { Revision = Revision + 1, Users = Users.With(user) };
     }
 
-    private Change DeleteUser(string name) =>
-        IsEnabled && name == Root ? ApplyError.InvalidAuthManagement
-        : Users.Find(name) is not { } user ? ApplyError.UserNotFound
-        : new AuthTable(this)
+    private Change DeleteUser(string name)
+    {
+        if (IsEnabled && name == Root)
+        {
+            return ApplyError.InvalidAuthManagement;
+        }
+
+        if (Users.Find(name) is not { } user)
+        {
+            return ApplyError.UserNotFound;
+        }
+
+        return new AuthTable(this)
         {
             Revision = Revision + 1,
             Users = Users.Without(user),
             Grants = Grants.Except(user.Roles.Select(role => new Grant(role, name))),
             Tokens = Tokens.WithoutUser(name),
         };
+    }
 
     private Change ChangePassword(string name, ReadOnlyMemory<byte> passwordHash)
     {
@@ -80,33 +120,75 @@ internal sealed partial class AuthTable
         };
     }
 
-    private Change GrantRole(string name, string role) =>
-        Users.Find(name) is not { } user ? ApplyError.UserNotFound
-        : role != Root && Roles.Find(role) is null ? ApplyError.RoleNotFound
-        : user.Roles.Contains(role) ? this
-        : new AuthTable(this)
+    private Change GrantRole(string name, string role)
+    {
+        if (Users.Find(name) is not { } user)
+        {
+            return ApplyError.UserNotFound;
+        }
+
+        if (role != Root && Roles.Find(role) is null)
+        {
+            return ApplyError.RoleNotFound;
+        }
+
+        if (user.Roles.Contains(role))
+        {
+            return this;
+        }
+
+        return new AuthTable(this)
         {
             Revision = Revision + 1,
             Users = Users.With(user with { Roles = user.Roles.Add(role) }),
             Grants = Grants.Add(new Grant(role, user.Name)),
         };
+    }
 
-    private Change RevokeRole(string name, string role) =>
-        IsEnabled && name == Root && role == Root ? ApplyError.InvalidAuthManagement
-        : Users.Find(name) is not { } user ? ApplyError.UserNotFound
-        : !user.Roles.Contains(role) ? ApplyError.RoleNotGranted
-        : new AuthTable(this)
+    private Change RevokeRole(string name, string role)
+    {
+        if (IsEnabled && name == Root && role == Root)
+        {
+            return ApplyError.InvalidAuthManagement;
+        }
+
+        if (Users.Find(name) is not { } user)
+        {
+            return ApplyError.UserNotFound;
+        }
+
+        if (!user.Roles.Contains(role))
+        {
+            return ApplyError.RoleNotGranted;
+        }
+
+        return new AuthTable(this)
         {
             Revision = Revision + 1,
             Users = Users.With(user with { Roles = user.Roles.Remove(role) }),
             Grants = Grants.Remove(new Grant(role, name)),
         };
+    }
 
-    private Change AddRole(string name) =>
-        name.Length == 0 ? ApplyError.RoleNameEmpty
-        : !IsValidName(name) ? ApplyError.InvalidAuthName
-        : Roles.Find(name) is not null ? ApplyError.RoleExists
-        : new AuthTable(this) { Revision = Revision + 1, Roles = Roles.With(new AuthRole(name, [])) };
+    private Change AddRole(string name)
+    {
+        if (name.Length == 0)
+        {
+            return ApplyError.RoleNameEmpty;
+        }
+
+        if (!IsValidName(name))
+        {
+            return ApplyError.InvalidAuthName;
+        }
+
+        if (Roles.Find(name) is not null)
+        {
+            return ApplyError.RoleExists;
+        }
+
+        return new AuthTable(this) { Revision = Revision + 1, Roles = Roles.With(new AuthRole(name, [])) };
+    }
 
     private Change DeleteRole(string name)
     {
@@ -140,15 +222,35 @@ internal sealed partial class AuthTable
         };
     }
 
-    private Change GrantPermission(string name, KeyPermission permission) =>
-        !permission.HasValidRange ? ApplyError.InvalidAuthManagement
-        : Roles.Find(name) is not { } role ? ApplyError.RoleNotFound
-        : Replace(role, role.Grant(permission));
+    private Change GrantPermission(string name, KeyPermission permission)
+    {
+        if (!permission.HasValidRange)
+        {
+            return ApplyError.InvalidAuthManagement;
+        }
 
-    private Change RevokePermission(AuthCommand.RevokePermission revoke) =>
-        Roles.Find(revoke.Role) is not { } role ? ApplyError.RoleNotFound
-        : role.Revoke(revoke.Key.Span, revoke.RangeEnd.Span) is not { } changed ? ApplyError.PermissionNotGranted
-        : Replace(role, changed);
+        if (Roles.Find(name) is not { } role)
+        {
+            return ApplyError.RoleNotFound;
+        }
+
+        return Replace(role, role.Grant(permission));
+    }
+
+    private Change RevokePermission(AuthCommand.RevokePermission revoke)
+    {
+        if (Roles.Find(revoke.Role) is not { } role)
+        {
+            return ApplyError.RoleNotFound;
+        }
+
+        if (role.Revoke(revoke.Key.Span, revoke.RangeEnd.Span) is not { } changed)
+        {
+            return ApplyError.PermissionNotGranted;
+        }
+
+        return Replace(role, changed);
+    }
 
     private AuthTable Replace(AuthRole role, AuthRole changed) => new(this)
     {
@@ -157,11 +259,26 @@ internal sealed partial class AuthTable
         PermissionBytes = PermissionBytes - role.Bytes + changed.Bytes,
     };
 
-    private Change IssueToken(AuthCommand.IssueToken issue, ulong index) =>
-        !IsEnabled ? ApplyError.AuthNotEnabled
-        : Users.Find(issue.User) is not { NoPassword: false } user || user.PasswordRevision != issue.PasswordRevision
-            || Tokens.Find(issue.Hash) is not null ? ApplyError.AuthFailed
-        : new AuthTable(this) { Tokens = Tokens.With(new SimpleToken(issue.Hash, user.Name, issue.IssuedAt, index)) };
+    private Change IssueToken(AuthCommand.IssueToken issue, ulong index)
+    {
+        if (!IsEnabled)
+        {
+            return ApplyError.AuthNotEnabled;
+        }
+
+        if (Users.Find(issue.User) is not { NoPassword: false } user)
+        {
+            return ApplyError.AuthFailed;
+        }
+
+        if (user.PasswordRevision != issue.PasswordRevision || Tokens.Find(issue.Hash) is not null)
+        {
+            return ApplyError.AuthFailed;
+        }
+
+        var token = new SimpleToken(issue.Hash, user.Name, issue.IssuedAt, index);
+        return new AuthTable(this) { Tokens = Tokens.With(token) };
+    }
 
     private AuthTable RenewTokens(IReadOnlyList<TokenUse> uses) =>
         new(this) { Tokens = uses.Aggregate(Tokens, static (tokens, use) => tokens.Renew(use)) };

@@ -3,11 +3,16 @@ namespace Quorate.Mvcc;
 /// <content>The table in snapshots: one row for the state, then one for each role, user and token.</content>
 internal sealed partial class AuthTable
 {
+    // Flat estimates, so that the size is known without visiting every row.
+    private const long BytesPerUserOrRole = 256;
+    private const long BytesPerGrant = 64;
+
     /// <inheritdoc/>
     internal override int Rows => 1 + Roles.Count + Users.Count + Tokens.All.Count;
 
     /// <summary>The approximate size of the users and roles. Tokens are left out, because logins create them.</summary>
-    public long EstimatedBytes => ((Users.Count + Roles.Count) * 256L) + (Grants.Count * 64L) + PermissionBytes;
+    public long EstimatedBytes =>
+        ((Users.Count + Roles.Count) * BytesPerUserOrRole) + (Grants.Count * BytesPerGrant) + PermissionBytes;
 
     /// <summary>A table with the contents of a backup, given in any order. It has no tokens.</summary>
     /// <exception cref="StateFormatException">A name is repeated or invalid, or a limit is exceeded.</exception>

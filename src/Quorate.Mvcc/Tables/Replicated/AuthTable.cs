@@ -32,9 +32,10 @@ internal sealed partial class AuthTable : ReplicatedTable
         (Revision, Users, Roles) = (1, NamedList<AuthUser>.Empty, NamedList<AuthRole>.Empty);
         Tokens = SimpleTokens.Empty;
         Grants = ImmutableSortedSet.Create<Grant>(Comparer<Grant>.Create(static (one, other) =>
-            string.CompareOrdinal(one.Role, other.Role) is var order and not 0
-                ? order
-                : string.CompareOrdinal(one.User, other.User)));
+        {
+            var order = string.CompareOrdinal(one.Role, other.Role);
+            return order != 0 ? order : string.CompareOrdinal(one.User, other.User);
+        }));
     }
 
     private AuthTable(AuthTable other)
@@ -92,10 +93,15 @@ internal sealed partial class AuthTable : ReplicatedTable
     /// The auth revision at which the principal was authenticated. A user of the same name who was created later is a
     /// different user.
     /// </param>
-    public UserPermissions PermissionsOf(ReadOnlySpan<char> user, ulong authRevision = ulong.MaxValue) =>
-        Users.Find(user) is { } found && found.CreateRevision <= authRevision ? found.Resolve(Roles)
-        : user is System ? UserPermissions.System
-        : UserPermissions.None;
+    public UserPermissions PermissionsOf(ReadOnlySpan<char> user, ulong authRevision = ulong.MaxValue)
+    {
+        if (Users.Find(user) is { } found && found.CreateRevision <= authRevision)
+        {
+            return found.Resolve(Roles);
+        }
+
+        return user is System ? UserPermissions.System : UserPermissions.None;
+    }
 
     /// <inheritdoc/>
     internal override bool Applies(byte kind) =>

@@ -56,7 +56,11 @@ internal sealed class LeaseCheckpoints : ReplicatedTable
     /// How long a lease had gone without renewal, at least, when the last lease checkpoint was taken. Null if its last
     /// renewal is too recent to be included in a checkpoint.
     /// </summary>
-    public long? AgeMs(in Lease lease) => Find(lease) is var at && at < _marks.Count ? ClockMs - _marks[at].Ms : null;
+    public long? AgeMs(in Lease lease)
+    {
+        var at = Find(lease);
+        return at < _marks.Count ? ClockMs - _marks[at].Ms : null;
+    }
 
     /// <summary>Returns a copy of the table with a checkpoint command applied at the given log index.</summary>
     public LeaseCheckpoints With(LeaseCheckpointCommand checkpoint, ulong index, LeaseTable leases)
@@ -104,8 +108,11 @@ internal sealed class LeaseCheckpoints : ReplicatedTable
     }
 
     // Returns the position of the first mark at or after the lease's last renewal, or the count if there is none.
-    private int Find(in Lease lease) =>
-        _marks.BinarySearch(new Mark(lease.RenewedAt, 0), ByIndex) is var at && at < 0 ? ~at : at;
+    private int Find(in Lease lease)
+    {
+        var at = _marks.BinarySearch(new Mark(lease.RenewedAt, 0), ByIndex);
+        return at < 0 ? ~at : at;
+    }
 
     private ImmutableList<Mark> MarksUsedBy(LeaseTable leases)
     {

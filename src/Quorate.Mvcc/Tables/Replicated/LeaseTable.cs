@@ -71,7 +71,11 @@ public sealed class LeaseTable : ReplicatedTable
     }
 
     /// <summary>How many leases have a lower id.</summary>
-    internal int CountBefore(long id) => _leases.BinarySearch(new Lease(id, 0, 0), ById) is var at && at < 0 ? ~at : at;
+    internal int CountBefore(long id)
+    {
+        var at = _leases.BinarySearch(new Lease(id, 0, 0), ById);
+        return at < 0 ? ~at : at;
+    }
 
     /// <inheritdoc/>
     internal override int RowLength(int row) => RowBytes + (_leases[row].GrantRevision == 0 ? 0 : sizeof(long));
@@ -115,9 +119,11 @@ public sealed class LeaseTable : ReplicatedTable
     internal override uint LevelOf(byte kind) => kind == CommandFormat.LeaseRenewBatch ? BatchLevel : Level;
 
     /// <summary>The table with a lease added, or replacing the one with its id.</summary>
-    internal LeaseTable With(Lease lease) => _leases.BinarySearch(lease, ById) is var at && at < 0
-        ? new(_leases.Insert(~at, lease))
-        : new(_leases.SetItem(at, lease));
+    internal LeaseTable With(Lease lease)
+    {
+        var at = _leases.BinarySearch(lease, ById);
+        return at < 0 ? new(_leases.Insert(~at, lease)) : new(_leases.SetItem(at, lease));
+    }
 
     /// <summary>Returns a copy of the table without the given lease, which must exist.</summary>
     internal LeaseTable Without(Lease lease) => new(_leases.RemoveAt(_leases.BinarySearch(lease, ById)));
@@ -131,7 +137,8 @@ public sealed class LeaseTable : ReplicatedTable
         var leases = _leases.ToBuilder();
         for (var i = 0; i < ids.Count; i++)
         {
-            if (leases.BinarySearch(new Lease(ids[i], 0, 0), ById) is var at and >= 0)
+            var at = leases.BinarySearch(new Lease(ids[i], 0, 0), ById);
+            if (at >= 0)
             {
                 leases[at] = renewed[i] = leases[at] with { RenewedAt = index };
             }

@@ -54,7 +54,11 @@ internal sealed class PolicyTable : ReplicatedTable
     /// <inheritdoc/>
     internal override int Rows => Prefixes.Length + Users.Length;
 
-    public UserPolicy? FindUser(string user) => SearchUser(user) is >= 0 and var at ? Users[at] : null;
+    public UserPolicy? FindUser(string user)
+    {
+        var at = SearchUser(user);
+        return at >= 0 ? Users[at] : null;
+    }
 
     /// <summary>
     /// Returns the index of the policy with exactly this prefix or, if there is none, the bitwise complement of the
@@ -72,7 +76,14 @@ internal sealed class PolicyTable : ReplicatedTable
                 return middle;
             }
 
-            (low, high) = order > 0 ? (middle + 1, high) : (low, middle);
+            if (order > 0)
+            {
+                low = middle + 1;
+            }
+            else
+            {
+                high = middle;
+            }
         }
 
         return ~low;
@@ -149,10 +160,15 @@ internal sealed class PolicyTable : ReplicatedTable
         return table;
     }
 
-    private static ImmutableArray<T> Store<T>(ImmutableArray<T> policies, int at, T policy, bool isEmpty) =>
-        at >= 0
-            ? isEmpty ? policies.RemoveAt(at) : policies.SetItem(at, policy)
-            : isEmpty ? policies : policies.Insert(~at, policy);
+    private static ImmutableArray<T> Store<T>(ImmutableArray<T> policies, int at, T policy, bool isEmpty)
+    {
+        if (at >= 0)
+        {
+            return isEmpty ? policies.RemoveAt(at) : policies.SetItem(at, policy);
+        }
+
+        return isEmpty ? policies : policies.Insert(~at, policy);
+    }
 
     private PolicyTable WithPrefix(PolicyCommand change)
     {

@@ -44,7 +44,11 @@ internal sealed class WriteSlots : ReplicatedTable
     internal override int Rows => _bySlot.Count + (EvictedUpTo == 0 ? 0 : 1);
 
     /// <summary>Returns the recorded write that has the same slot number as the given one, or null.</summary>
-    public Row? Find(Row write) => _bySlot.BinarySearch(write) is >= 0 and var at ? _bySlot[at] : null;
+    public Row? Find(Row write)
+    {
+        var at = _bySlot.BinarySearch(write);
+        return at >= 0 ? _bySlot[at] : null;
+    }
 
     /// <summary>Records a write. A full table first evicts the least recently used quarter of its slots.</summary>
     public WriteSlots With(Row write) => _bySlot.BinarySearch(write) switch
