@@ -78,7 +78,7 @@ public sealed class StateMachine : IDisposable
     /// Whether the space of compacted history is still being reclaimed. It becomes true before the compaction's result
     /// is reported. Thread-safe.
     /// </summary>
-    public bool IsReclaiming => _compactor.IsPassOwed;
+    public bool IsReclaiming => _compactor.IsPassPending;
 
     /// <summary>The size of the state that readers currently see.</summary>
     public StateMachineStats Stats => _board.Current.Stats;
@@ -130,7 +130,7 @@ public sealed class StateMachine : IDisposable
     {
         ArgumentNullException.ThrowIfNull(sink);
         _board.ThrowIfClosed();
-        DemandWhole();
+        RequireNotBroken();
 
         // The flag stays set if an entry throws, so that the partly applied batch is never published.
         _isBroken = true;
@@ -202,7 +202,7 @@ public sealed class StateMachine : IDisposable
     {
         // Request ids, timestamps and write ids in a command's header each need a minimum feature level. A member that
         // is too old for such a field would either halt, or fail to recognize a retry and apply the command twice.
-        if ((CommandHead.NamesRequest(encodedCommand) && FeatureLevel < SessionTable.Empty.Level)
+        if ((CommandHead.HasRequestId(encodedCommand) && FeatureLevel < SessionTable.Empty.Level)
             || (CommandHead.HasStamp(encodedCommand) && FeatureLevel < Stamp.FirstLevel)
             || (CommandHead.HasWriteId(encodedCommand) && FeatureLevel < WriteSlots.FirstLevel))
         {
@@ -233,7 +233,7 @@ public sealed class StateMachine : IDisposable
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(bytesMax, 1);
         _board.ThrowIfClosed();
-        DemandWhole();
+        RequireNotBroken();
         _board.Pins.Collect(_pins);
         if (_compactor.Step(bytesMax, NextBatch, _pins))
         {
@@ -255,7 +255,7 @@ public sealed class StateMachine : IDisposable
     /// <summary>Begins a snapshot of the current state, in constant time.</summary>
     public StateSnapshot BeginSnapshot()
     {
-        DemandWhole();
+        RequireNotBroken();
         return new StateSnapshot(OpenView());
     }
 
@@ -266,7 +266,7 @@ public sealed class StateMachine : IDisposable
     /// <param name="rewrites">Whether old segment files may be rewritten to reclaim space.</param>
     internal StateCheckpoint BeginCheckpoint(bool rewrites)
     {
-        DemandWhole();
+        RequireNotBroken();
         StoreInvariant.Holds(_table.Segments is not null, "only a state with a record store has checkpoints");
         return new StateCheckpoint(this, _table.Segments.TailEnd, rewrites);
     }
@@ -276,7 +276,7 @@ public sealed class StateMachine : IDisposable
     /// </summary>
     internal void Adopt(StateCheckpoint checkpoint)
     {
-        DemandWhole();
+        RequireNotBroken();
         _table.BeginBatch(NextBatch);
         var (segments, root) = (_table.Segments!, checkpoint.Root!);
         StoreInvariant.Holds(checkpoint.Base == segments.Current.Files, "one checkpoint is under way at a time");
@@ -291,7 +291,7 @@ public sealed class StateMachine : IDisposable
     /// </summary>
     internal void Sweep()
     {
-        DemandWhole();
+        RequireNotBroken();
         _table.Sweep(_board.Pins);
         _table.BeginBatch(NextBatch);
         Publish();
@@ -342,7 +342,7 @@ public sealed class StateMachine : IDisposable
         $"applied={Applied} revision={CurrentRevision} compact={CompactRevision} hash={Hash:x16}";
 
     // Throws if a batch was only partly applied, so that no later operation publishes it.
-    private void DemandWhole() => StoreInvariant.Holds(
+    private void RequireNotBroken() => StoreInvariant.Holds(
         !_isBroken, "nothing is done to the state behind an entry that could not be applied");
 
     /// <summary>

@@ -54,7 +54,7 @@ internal sealed class Progress(
     /// <summary>
     /// Whether a probe is in flight. No other is sent until it gets a response or a heartbeat interval passes.
     /// </summary>
-    public bool IsProbeOut { get; private set; }
+    public bool IsProbeInFlight { get; private set; }
 
     /// <summary>In the snapshot state, the last entry of the offered snapshot.</summary>
     public EntryId PendingSnapshot { get; private set; }
@@ -70,7 +70,7 @@ internal sealed class Progress(
     /// <summary>
     /// Whether an acknowledgement seems to be lost, so that an empty append must be sent to prompt a new one.
     /// </summary>
-    public bool IsNudgeDue { get; set; }
+    public bool IsEmptyAppendDue { get; set; }
 
     /// <summary>
     /// Whether the link to the peer has high latency. If so, the leader sends new entries at once instead of batching
@@ -134,7 +134,7 @@ internal sealed class Progress(
     }
 
     /// <summary>Records the commit index from a heartbeat response.</summary>
-    public void LearntCommit(LogIndex commit) => KnownCommit = LogIndex.Max(KnownCommit, commit);
+    public void RecordCommit(LogIndex commit) => KnownCommit = LogIndex.Max(KnownCommit, commit);
 
     /// <summary>
     /// Checks whether the peer keeps up with the leader (Raft thesis, 4.2.1). In each catch-up round, the peer must
@@ -178,12 +178,12 @@ internal sealed class Progress(
     /// <summary>Records that a probe was sent. Only one is in flight at a time.</summary>
     public void ProbeSent(ulong tick)
     {
-        IsProbeOut = true;
+        IsProbeInFlight = true;
         MovedAt = tick;
     }
 
     /// <summary>Allows another probe, because the last one or its response seems to be lost.</summary>
-    public void AllowProbe() => IsProbeOut = false;
+    public void AllowProbe() => IsProbeInFlight = false;
 
     /// <summary>Records that the entries up to <paramref name="last"/> are in flight.</summary>
     public void AppendSent(LogIndex last, long bytes, ulong tick)
@@ -199,9 +199,9 @@ internal sealed class Progress(
     {
         State = state;
         Inflights.Clear();
-        IsProbeOut = false;
+        IsProbeInFlight = false;
         IsStreaming = false;
         IsOfferDue = false;
-        IsNudgeDue = false;
+        IsEmptyAppendDue = false;
     }
 }

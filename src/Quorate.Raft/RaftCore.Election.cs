@@ -15,8 +15,8 @@ public sealed partial class RaftCore
         }
 
         _leaderHeardAt = 0;
-        _haste = ElectionCause.LeaderGone;
-        _gone = leader;
+        _earlyElectionCause = ElectionCause.LeaderGone;
+        _goneLeader = leader;
         RestartTimer();
         Report(new RaftFact.LeaderReportedGone(leader, term));
     }
@@ -26,9 +26,9 @@ public sealed partial class RaftCore
     // restores the normal timeout.
     private void BeginWaiting()
     {
-        _haste = _options.HastensFirstElection ? ElectionCause.Start : null;
+        _earlyElectionCause = _options.HastensFirstElection ? ElectionCause.Start : null;
         RestartTimer();
-        if (_haste is not null && _log.Config is { IsJoint: false, Voters: [var only] } && only == _self)
+        if (_earlyElectionCause is not null && _log.Config is { IsJoint: false, Voters: [var only] } && only == _self)
         {
             _timer.FireSoon();
         }
@@ -39,13 +39,13 @@ public sealed partial class RaftCore
     // Early retries are harmless, because a pre-vote does not change the peers' state.
     private void RestartTimer()
     {
-        if (_haste is null)
+        if (_earlyElectionCause is null)
         {
             _timer.Restart();
             return;
         }
 
-        var (place, places) = PlaceAmongVoters(_self, without: _gone);
+        var (place, places) = PlaceAmongVoters(_self, without: _goneLeader);
         _timer.Hasten(place, places, _lostElectionTicks);
     }
 
@@ -97,9 +97,9 @@ public sealed partial class RaftCore
 
     // Learners, unconfigured nodes and removed members never campaign. A member that has lost its log waits until a
     // leader has restored it.
-    private bool MayRun => IsVoter && !_isReportedRemoved && HasItsLog;
+    private bool MayCampaign => IsVoter && !_isReportedRemoved && IsLogComplete;
 
-    private bool HasItsLog => _log.Last >= _lastHeld;
+    private bool IsLogComplete => _log.Last >= _lastHeld;
 
     private void TickElection()
     {
@@ -108,7 +108,7 @@ public sealed partial class RaftCore
             return;
         }
 
-        if (!MayRun)
+        if (!MayCampaign)
         {
             _timer.Restart();
             return;
@@ -117,7 +117,7 @@ public sealed partial class RaftCore
         // A campaign starts only after the term and vote of the previous one are durable.
         if (_writes.DurableHardState == _hard)
         {
-            StartPreVote(_haste ?? ElectionCause.Silence);
+            StartPreVote(_earlyElectionCause ?? ElectionCause.Silence);
         }
         else if (!_isTimeoutReported)
         {
@@ -204,7 +204,7 @@ public sealed partial class RaftCore
             return;
         }
 
-        switch (candidate.Votes.Tally(_log.Config, _gone))
+        switch (candidate.Votes.Tally(_log.Config, _goneLeader))
         {
             case VoteResult.Won:
                 BecomeLeader();
@@ -260,7 +260,7 @@ public sealed partial class RaftCore
         }
 
         // If this member has lost its log, compare the candidate's log with the last entry held before the loss.
-        var own = HasItsLog ? _log.Last : _lastHeld;
+        var own = IsLogComplete ? _log.Last : _lastHeld;
         return last >= own
             ? (true, $"log {last} is up to date")
             : (false, $"log {last} is behind {own}");
@@ -270,7 +270,7 @@ public sealed partial class RaftCore
     {
         // A response from the former leader shows that it is running again. Stop treating it as gone, because the
         // election may depend on its vote.
-        _gone = response.From == _gone ? NodeId.None : _gone;
+        _goneLeader = response.From == _goneLeader ? NodeId.None : _goneLeader;
         if (_role is RoleState.PreCandidate candidate
             && candidate.Votes.TryRecord(response.From, response.Granted))
         {
@@ -297,7 +297,7 @@ public sealed partial class RaftCore
             return;
         }
 
-        if (!HasItsLog)
+        if (!IsLogComplete)
         {
             Reject(order, "this member's log is lost");
             return;

@@ -5,7 +5,7 @@ namespace Quorate.Raft;
 /// </summary>
 public sealed partial class RaftCore
 {
-    private const int GiveWayBeats = 3;
+    private const int StallTransferHeartbeats = 3;
 
     // A write counts as stalled after one election timeout, plus another for each block of this many bytes.
     private const long WriteBytesPerTimeout = 16 * 1024 * 1024;
@@ -69,7 +69,7 @@ public sealed partial class RaftCore
             progress.WentBack = false;
 
             // Send a heartbeat now, because a restarted member cannot serve reads until it hears from the leader.
-            leader.IsBeatDue = true;
+            leader.IsHeartbeatDue = true;
         }
     }
 
@@ -95,9 +95,9 @@ public sealed partial class RaftCore
 
     private void BecomeLeader()
     {
-        _haste = null;
+        _earlyElectionCause = null;
         _lostElectionTicks = 0;
-        _gone = NodeId.None;
+        _goneLeader = NodeId.None;
         var noop = new EntryId(_hard.Term, _log.LastIndex.Next);
         var peers = new ProgressTracker(_options, _log.Config, _log.LastIndex, _commit, _tick);
         _role = new RoleState.Leader(peers, noop.Index, _options.PendingReadsMax);
@@ -111,11 +111,11 @@ public sealed partial class RaftCore
 
     private void TickLeader(RoleState.Leader leader)
     {
-        leader.TicksSinceBeat++;
-        if (leader.TicksSinceBeat >= _options.HeartbeatTicks)
+        leader.TicksSinceHeartbeat++;
+        if (leader.TicksSinceHeartbeat >= _options.HeartbeatTicks)
         {
-            leader.TicksSinceBeat = 0;
-            leader.IsBeatDue = true;
+            leader.TicksSinceHeartbeat = 0;
+            leader.IsHeartbeatDue = true;
             OfferSnapshotsAgain(leader);
             ForgetRemovedPeers(leader);
         }
@@ -147,17 +147,17 @@ public sealed partial class RaftCore
             || _tick - since < (ulong)(_options.ElectionTicks * (1 + (bytes / WriteBytesPerTimeout)))
             || leader.Peers.Agreed(Measure.Match, own: 0) <= _writes.Persisted.Value)
         {
-            leader.GaveWayAt = 0;
+            leader.StallTransferStartedAt = 0;
             return;
         }
 
-        if (leader.GaveWayAt == 0 && leader.Peers.MostAdvancedVoter() is { } voter)
+        if (leader.StallTransferStartedAt == 0 && leader.Peers.MostAdvancedVoter() is { } voter)
         {
-            leader.GaveWayAt = _tick;
+            leader.StallTransferStartedAt = _tick;
             Report(new RaftFact.GaveWay(voter.Id, _writes.Acknowledged.Next));
             SendNow(new Message.TimeoutNow(_self, voter.Id, _hard.Term));
         }
-        else if (_tick - leader.GaveWayAt >= (ulong)(_options.HeartbeatTicks * GiveWayBeats))
+        else if (_tick - leader.StallTransferStartedAt >= (ulong)(_options.HeartbeatTicks * StallTransferHeartbeats))
         {
             BecomeFollower(_hard.Term, NodeId.None, "the local disk is stalled and no other member took over");
         }
@@ -265,7 +265,7 @@ public sealed partial class RaftCore
         }
 
         Hear(peer);
-        peer.LearntCommit(response.Commit);
+        peer.RecordCommit(response.Commit);
         peer.CheckCatchUpRound(_commit, _tick, (ulong)_options.ElectionTicks);
         if (response.ReadRound > peer.EchoedRound)
         {
@@ -298,7 +298,7 @@ public sealed partial class RaftCore
             }
             else if (received >= peer.Next.Previous)
             {
-                peer.IsNudgeDue = true;
+                peer.IsEmptyAppendDue = true;
                 peer.MovedAt = _tick;
             }
         }

@@ -8,7 +8,7 @@ public sealed partial class RaftCore
 {
     // For how many election timeouts a leader keeps sending to a removed member, so that the member learns of its
     // removal.
-    private const int FarewellTimeouts = 10;
+    private const int RemovalNoticeTimeouts = 10;
 
     /// <summary>
     /// Proposes a change to a target configuration. If the voters differ, the core first enters a joint configuration
@@ -27,7 +27,7 @@ public sealed partial class RaftCore
             return Reject(ConfigRefusal.NotLeader);
         }
 
-        var rejected = WhyNoChangeNow(leader)
+        var rejected = CheckCanChangeConfig(leader)
             ?? ConfigChanger.Validate(_log.Config, target)
             ?? ValidateMembers(leader, target, force);
         return rejected is { } why
@@ -44,7 +44,7 @@ public sealed partial class RaftCore
     public bool TryJudgeForward(ProposalId proposal) =>
         _forwardedChanges.CountSeenAndRecord([new ProposalHeader(proposal, EntryKind.ConfigChange, 0)]) == 0;
 
-    private ConfigRefusal? WhyNoChangeNow(RoleState.Leader leader)
+    private ConfigRefusal? CheckCanChangeConfig(RoleState.Leader leader)
     {
         RecomputeCommit(leader);
 
@@ -60,7 +60,7 @@ public sealed partial class RaftCore
             return ConfigRefusal.ChangeUnderWay;
         }
 
-        return WhyNotNow(leader) switch
+        return CheckCanAppend(leader) switch
         {
             null => null,
             RefusalReason.Transferring => ConfigRefusal.Transferring,
@@ -141,5 +141,5 @@ public sealed partial class RaftCore
     }
 
     private void ForgetRemovedPeers(RoleState.Leader leader) =>
-        leader.Peers.ForgetRemoved(_tick, (ulong)(_options.ElectionTicks * FarewellTimeouts));
+        leader.Peers.ForgetRemoved(_tick, (ulong)(_options.ElectionTicks * RemovalNoticeTimeouts));
 }

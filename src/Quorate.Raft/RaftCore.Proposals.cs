@@ -22,7 +22,7 @@ public sealed partial class RaftCore
 
         if (_role is RoleState.Leader leader)
         {
-            if (WhyNotNow(leader, proposals) is { } why)
+            if (CheckCanAppend(leader, proposals) is { } why)
             {
                 return StepOutcome.None with { Refused = why };
             }
@@ -32,7 +32,7 @@ public sealed partial class RaftCore
 
         return LeaderId != NodeId.None
             ? StepOutcome.None with { ForwardTo = LeaderId }
-            : StepOutcome.None with { Refused = WhyNoLeader };
+            : StepOutcome.None with { Refused = NoLeaderReason };
     }
 
     /// <summary>
@@ -46,12 +46,12 @@ public sealed partial class RaftCore
         HandleForwards(request, RefusalReason.Overloaded);
     }
 
-    private RefusalReason WhyNoLeader =>
+    private RefusalReason NoLeaderReason =>
         _log.Config.Voters.IsEmpty ? RefusalReason.Unconfigured : RefusalReason.NoLeader;
 
-    private RefusalReason? WhyNotNow(RoleState.Leader leader, IReadOnlyList<ProposalHeader>? proposals = null)
+    private RefusalReason? CheckCanAppend(RoleState.Leader leader, IReadOnlyList<ProposalHeader>? proposals = null)
     {
-        if (leader.GaveWayAt != 0 || leader.Transfer is not null)
+        if (leader.StallTransferStartedAt != 0 || leader.Transfer is not null)
         {
             return RefusalReason.Transferring;
         }
@@ -117,21 +117,21 @@ public sealed partial class RaftCore
 
         if (_role is not RoleState.Leader leader)
         {
-            RejectForwards(request, seen, RefusalReason.NotLeader);
+            SendProposalsRefused(request, seen, RefusalReason.NotLeader);
             return StepOutcome.None;
         }
 
-        var why = rejected ?? WhyNotNow(leader, proposals);
+        var why = rejected ?? CheckCanAppend(leader, proposals);
         if (why is null)
         {
             return AppendProposals(proposals, skipped: seen);
         }
 
-        RejectForwards(request, seen, why.Value);
+        SendProposalsRefused(request, seen, why.Value);
         return StepOutcome.None;
     }
 
-    private void RejectForwards(Message.ForwardedProposals request, int skipped, RefusalReason why)
+    private void SendProposalsRefused(Message.ForwardedProposals request, int skipped, RefusalReason why)
     {
         var rejected = new ProposalId[request.Proposals.Count - skipped];
         for (var i = 0; i < rejected.Length; i++)

@@ -50,7 +50,7 @@ public sealed partial class RaftCore
     /// </summary>
     internal int TicksUntilDue => _role switch
     {
-        RoleState.Leader { Transfer: null } leader => _options.HeartbeatTicks - leader.TicksSinceBeat,
+        RoleState.Leader { Transfer: null } leader => _options.HeartbeatTicks - leader.TicksSinceHeartbeat,
 
         // A heartbeat is overdue after two more ticks, because the members' ticks are not aligned.
         RoleState.Follower when LeaderId != NodeId.None =>

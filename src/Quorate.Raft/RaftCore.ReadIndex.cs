@@ -3,7 +3,7 @@ namespace Quorate.Raft;
 /// <summary>Linearizable reads without a log entry (thesis 6.4); see docs/raft/read-index.md.</summary>
 public sealed partial class RaftCore
 {
-    private const int ReadRetryBeats = 3;
+    private const int ReadRetryHeartbeats = 3;
 
     /// <summary>Asks for a confirmed commit index; the answer comes in <see cref="Ready.Reads"/>.</summary>
     public void ReadIndex(ReadId id)
@@ -16,7 +16,7 @@ public sealed partial class RaftCore
         };
         if (queue is null)
         {
-            _next.ReadList.Add(new ReadAnswer(id, LogIndex.Zero, WhyNoLeader));
+            _next.ReadList.Add(new ReadAnswer(id, LogIndex.Zero, NoLeaderReason));
             return;
         }
 
@@ -40,7 +40,7 @@ public sealed partial class RaftCore
         // acknowledged before the restart. No read index is safe until a later log write has made them durable.
         var isTailUnknown = StartedWith is { DurableUpTo: not null } && _writes.Acknowledged == WriteId.None;
         var commitsAsLeader = _role is RoleState.Leader leader && leader.Noop <= _writes.Persisted;
-        if (isTailUnknown || commitsAsLeader || !MayRun || _log.Configs[^1].Index > _commit
+        if (isTailUnknown || commitsAsLeader || !MayCampaign || _log.Configs[^1].Index > _commit
             || _log.Config is not { IsJoint: false, Voters: [var only] } || only != _self)
         {
             return false;
@@ -57,7 +57,7 @@ public sealed partial class RaftCore
         {
             RespondToRead(read, LogIndex.Zero, RefusalReason.NotLeader);
         }
-        else if (IsItsOwnEcho(leader, request))
+        else if (ConfirmsLeadership(leader, request))
         {
             RespondToRead(read, _commit, rejected: null);
         }
@@ -70,7 +70,7 @@ public sealed partial class RaftCore
     // Whether a follower's read index request confirms our leadership without a heartbeat round. It does if the request
     // has our term, and that follower and this leader form a quorum. The follower sent the request after its reads
     // arrived, so for those reads it proves as much as a heartbeat response would.
-    private bool IsItsOwnEcho(RoleState.Leader leader, Message.ReadIndexRequest request) =>
+    private bool ConfirmsLeadership(RoleState.Leader leader, Message.ReadIndexRequest request) =>
         request.Term == _hard.Term && leader.Noop <= _commit && leader.Peers.IsQuorumWith(request.From);
 
     private void OnReadIndexResponse(Message.ReadIndexResponse response)
@@ -93,7 +93,7 @@ public sealed partial class RaftCore
     private bool CanStartRound(RoleState.Leader leader) => leader.Reads.CanStart(_tick) && _commit >= leader.Noop;
 
     /// <summary>Completes the read rounds that a quorum has confirmed, and starts the next one if it is due.</summary>
-    private void TurnReadRounds(RoleState.Leader leader)
+    private void AdvanceReadRounds(RoleState.Leader leader)
     {
         leader.HasNewEchoes = false;
         var reads = leader.Reads;
@@ -101,7 +101,7 @@ public sealed partial class RaftCore
         if (CanStartRound(leader))
         {
             reads.Start(reads.Round + 1, _commit, _tick);
-            leader.IsBeatDue = true;
+            leader.IsHeartbeatDue = true;
             ConfirmRounds(leader);
         }
     }
@@ -109,7 +109,7 @@ public sealed partial class RaftCore
     private void ConfirmRounds(RoleState.Leader leader)
     {
         var reads = leader.Reads;
-        var confirmed = reads.IsRoundOut ? leader.Peers.Agreed(Measure.EchoedRound, own: reads.Round) : 0;
+        var confirmed = reads.IsRoundInFlight ? leader.Peers.Agreed(Measure.EchoedRound, own: reads.Round) : 0;
         while (reads.TryEndRound(confirmed, out var round))
         {
             Report(new RaftFact.ReadRoundConfirmed(round.Number, round.Commit, round.Reads));
@@ -139,7 +139,8 @@ public sealed partial class RaftCore
 
     // A retry does not cancel the earlier requests, so a slow response still counts.
     private bool CanAskLeader(RoleState.Follower follower) =>
-        follower.Reads.CanStart(_tick) || follower.Reads.IsOverdue(_tick, _options.HeartbeatTicks * ReadRetryBeats);
+        follower.Reads.CanStart(_tick)
+        || follower.Reads.IsOverdue(_tick, _options.HeartbeatTicks * ReadRetryHeartbeats);
 
     private void AskLeader(RoleState.Follower follower)
     {

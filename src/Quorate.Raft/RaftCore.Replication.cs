@@ -9,10 +9,10 @@ public sealed partial class RaftCore
     {
         RecomputeCommit(leader);
         AdvanceConfig(leader);
-        TurnReadRounds(leader);
+        AdvanceReadRounds(leader);
         foreach (var peer in leader.Peers.Peers)
         {
-            if (leader.IsBeatDue)
+            if (leader.IsHeartbeatDue)
             {
                 SendHeartbeat(leader, peer);
             }
@@ -22,7 +22,7 @@ public sealed partial class RaftCore
         }
 
         AdvanceTransfer(leader);
-        leader.IsBeatDue = false;
+        leader.IsHeartbeatDue = false;
         if (leader.IsRemoved)
         {
             LeaveAsRemoved(leader);
@@ -31,7 +31,7 @@ public sealed partial class RaftCore
 
     private bool HasLeaderWork(RoleState.Leader leader)
     {
-        if (leader.IsBeatDue || leader.HasNewAcknowledgements || leader.HasNewEchoes || CanStartRound(leader))
+        if (leader.IsHeartbeatDue || leader.HasNewAcknowledgements || leader.HasNewEchoes || CanStartRound(leader))
         {
             return true;
         }
@@ -44,7 +44,7 @@ public sealed partial class RaftCore
 
         foreach (var peer in leader.Peers.Peers)
         {
-            if (CanSend(peer) || peer.IsOfferDue || peer.IsNudgeDue || CommitToSend(peer) > peer.CommitSent)
+            if (CanSend(peer) || peer.IsOfferDue || peer.IsEmptyAppendDue || CommitToSend(peer) > peer.CommitSent)
             {
                 return true;
             }
@@ -74,7 +74,7 @@ public sealed partial class RaftCore
             SendAppend(peer, new EntryId(term, peer.Next.Previous));
         }
 
-        if (peer.IsNudgeDue || IsCommitAheadOfMatch(peer))
+        if (peer.IsEmptyAppendDue || IsCommitAheadOfMatch(peer))
         {
             SendEmptyAppend(peer);
         }
@@ -95,7 +95,7 @@ public sealed partial class RaftCore
         switch (peer.State)
         {
             case ProgressState.Probe:
-                return !peer.IsProbeOut;
+                return !peer.IsProbeInFlight;
             case ProgressState.Snapshot:
                 return false;
         }
@@ -138,7 +138,7 @@ public sealed partial class RaftCore
     /// <summary>Sends an empty append, which carries the commit index and prompts a new acknowledgement.</summary>
     private void SendEmptyAppend(Progress peer)
     {
-        peer.IsNudgeDue = false;
+        peer.IsEmptyAppendDue = false;
         if (_log.TryTermAt(peer.Next.Previous, out var term))
         {
             Send(peer, new EntryId(term, peer.Next.Previous), peer.Next.Previous);

@@ -103,7 +103,7 @@ public sealed partial class RaftCore
         }
         else
         {
-            RestartLogBehind(snapshot);
+            RestartLogAfter(snapshot);
         }
 
         _appendedFrom = _appendedFrom > last.Index ? _appendedFrom : LogIndex.Zero;
@@ -120,7 +120,7 @@ public sealed partial class RaftCore
         }
     }
 
-    private void RestartLogBehind(SnapshotMetadata snapshot)
+    private void RestartLogAfter(SnapshotMetadata snapshot)
     {
         if (_role is not RoleState.Follower)
         {
@@ -133,7 +133,7 @@ public sealed partial class RaftCore
         _next.Noop = null;
         _writes.TruncateFrom(snapshot.Last.Index);
         var config = _log.Config;
-        _log.RestartBehind(snapshot);
+        _log.RestartAfter(snapshot);
         if (!config.Equals(snapshot.Config))
         {
             Report(new RaftFact.ConfigInForce(snapshot.ConfigIndex, snapshot.Config));

@@ -206,9 +206,9 @@ public sealed partial class RaftCore
         _leaderHeardAt = _tick;
         _contactAt = _tick;
         _isTimeoutReported = false;
-        _haste = null;
+        _earlyElectionCause = null;
         _lostElectionTicks = 0;
-        _gone = NodeId.None;
+        _goneLeader = NodeId.None;
         RestartTimerUnderLeader();
     }
 

@@ -21,7 +21,7 @@ public sealed partial class RaftCore
             return TransferRefusal.LeadsAlready;
         }
 
-        if (leader.Transfer is not null || leader.GaveWayAt != 0)
+        if (leader.Transfer is not null || leader.StallTransferStartedAt != 0)
         {
             return TransferRefusal.UnderWay;
         }
@@ -49,7 +49,7 @@ public sealed partial class RaftCore
             return TransferRefusal.LeadsAlready;
         }
 
-        if (!MayRun)
+        if (!MayCampaign)
         {
             return TransferRefusal.NotAVoter;
         }
@@ -95,7 +95,7 @@ public sealed partial class RaftCore
     private void AdvanceTransfer(RoleState.Leader leader)
     {
         if (leader.Transfer is not { } transfer
-            || (transfer.IsTimeoutNowSent && !leader.IsBeatDue)
+            || (transfer.IsTimeoutNowSent && !leader.IsHeartbeatDue)
             || leader.Peers.Find(transfer.Target) is not { } peer
             || peer.Match < _log.LastIndex)
         {

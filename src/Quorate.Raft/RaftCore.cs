@@ -35,13 +35,13 @@ public sealed partial class RaftCore
 
     // The reason for using a shortened election timeout: this member has just started, or the leader's process has
     // exited. Null if the normal timeout applies.
-    private ElectionCause? _haste;
+    private ElectionCause? _earlyElectionCause;
 
     // How long this member's last lost election took, which is about one round trip; 0 once there is a leader.
     private int _lostElectionTicks;
 
     // The former leader whose process was reported gone. Elections do not wait for its vote.
-    private NodeId _gone;
+    private NodeId _goneLeader;
     private bool _isReportedRemoved;
     private ulong _readNumber;
 
@@ -110,7 +110,7 @@ public sealed partial class RaftCore
             _ => (int)(_tick - _contactAt),
         },
         TicksInTerm = (long)(_tick - _termSince),
-        TicksToElection = _role is RoleState.Leader || !MayRun ? null : _timer.TicksLeft,
+        TicksToElection = _role is RoleState.Leader || !MayCampaign ? null : _timer.TicksLeft,
         VotesGranted = _role switch
         {
             RoleState.PreCandidate asking => asking.Votes.CountGranted(_log.Config),

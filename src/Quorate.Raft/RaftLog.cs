@@ -209,7 +209,7 @@ internal sealed class RaftLog
     /// Discards all entries and restarts the log just after a snapshot. Used when the log does not contain the
     /// snapshot's last entry.
     /// </summary>
-    public void RestartBehind(SnapshotMetadata snapshot)
+    public void RestartAfter(SnapshotMetadata snapshot)
     {
         Before = snapshot.Last;
         _slots = new Slot[CapacityMin];

@@ -7,7 +7,7 @@ namespace Quorate.Raft;
 /// <remarks>Invariant: a round confirms only reads that arrived before it started.</remarks>
 internal sealed class ReadQueue(int readsMax)
 {
-    private const int FarRounds = 16;
+    private const int HighLatencyRoundsMax = 16;
 
     private readonly Queue<WaitingRead> _reads = new();
     private readonly Queue<ReadRound> _rounds = new();
@@ -22,16 +22,20 @@ internal sealed class ReadQueue(int readsMax)
     /// <summary>Whether a round needs a response over a high-latency link.</summary>
     public bool IsFar { get; set; }
 
-    public bool IsRoundOut => _rounds.Count > 0;
+    public bool IsRoundInFlight => _rounds.Count > 0;
 
     /// <summary>
     /// Whether to start a round now. Reads wait for a round in flight, which batches them, but only until the next
     /// tick. Over a high-latency link, several rounds start without waiting.
     /// </summary>
-    public bool CanStart(ulong tick) => _waiting > 0 && (_rounds.Count < (IsFar ? FarRounds : 1) || tick > _startedAt);
+    public bool CanStart(ulong tick)
+    {
+        var roundsMax = IsFar ? HighLatencyRoundsMax : 1;
+        return _waiting > 0 && (_rounds.Count < roundsMax || tick > _startedAt);
+    }
 
     /// <summary>Whether the latest round has been in flight for this many ticks.</summary>
-    public bool IsOverdue(ulong tick, int ticks) => IsRoundOut && tick - _startedAt >= (ulong)ticks;
+    public bool IsOverdue(ulong tick, int ticks) => IsRoundInFlight && tick - _startedAt >= (ulong)ticks;
 
     public bool TryAdd(WaitingRead read)
     {

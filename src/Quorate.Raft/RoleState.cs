@@ -68,10 +68,10 @@ internal abstract class RoleState
         /// </summary>
         public LogIndex Noop { get; } = noop;
 
-        public int TicksSinceBeat { get; set; }
+        public int TicksSinceHeartbeat { get; set; }
 
         /// <summary>Whether the next <c>Ready</c> must include heartbeats.</summary>
-        public bool IsBeatDue { get; set; }
+        public bool IsHeartbeatDue { get; set; }
 
         /// <summary>Whether an acknowledgement has arrived, so that the commit index must be recomputed.</summary>
         public bool HasNewAcknowledgements { get; set; }
@@ -85,7 +85,7 @@ internal abstract class RoleState
         /// <summary>
         /// The tick at which we told another voter to campaign because our disk is stalled; 0 if we have not.
         /// </summary>
-        public ulong GaveWayAt { get; set; }
+        public ulong StallTransferStartedAt { get; set; }
 
         /// <summary>The leadership transfer in progress, or null.</summary>
         public LeadershipTransfer? Transfer { get; set; }

@@ -31,7 +31,7 @@ internal static class StartLog
         voidsLog = snapshot is not null && !log.Matches(snapshot.Last);
         if (voidsLog)
         {
-            log.RestartBehind(snapshot!);
+            log.RestartAfter(snapshot!);
         }
         else
         {

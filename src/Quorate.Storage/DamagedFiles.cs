@@ -10,7 +10,7 @@ internal sealed class DamagedFiles(IFileSystem files, string directory)
     private const int Kept = 2;
 
     /// <summary>Whether a file name has the <c>.damaged</c> suffix.</summary>
-    public static bool IsOne(string name) => name.EndsWith(Extension, StringComparison.Ordinal);
+    public static bool IsDamagedName(string name) => name.EndsWith(Extension, StringComparison.Ordinal);
 
     /// <summary>Renames a damaged file and returns its path. If the rename fails, the file stays in place.</summary>
     public string SetAside(string name)
@@ -19,7 +19,7 @@ internal sealed class DamagedFiles(IFileSystem files, string directory)
         try
         {
             files.Rename(path, path + Extension);
-            var aside = files.List(directory).Where(IsOne).ToArray();
+            var aside = files.List(directory).Where(IsDamagedName).ToArray();
             Array.ForEach(aside[..Math.Max(0, aside.Length - Kept)], old => files.Delete(Path.Join(directory, old)));
             return path + Extension;
         }

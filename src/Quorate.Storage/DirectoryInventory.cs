@@ -192,7 +192,7 @@ internal sealed class DirectoryInventory(IFileSystem files, string path, FactLis
 
     private static bool IsKnown(string name) =>
         name == LockName || OwnFiles.Contains(name) || DirectoryLife.Of(name) is not null
-        || KeptLifeOf(name) is not null || DamagedFiles.IsOne(name);
+        || KeptLifeOf(name) is not null || DamagedFiles.IsDamagedName(name);
 
     private static bool IsTemporary(string name)
     {

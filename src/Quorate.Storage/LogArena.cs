@@ -199,7 +199,7 @@ public sealed class LogArena
 
     private void Release(long cacheBytes)
     {
-        while (_chunks.TryPeek(out var oldest) && MayGo(oldest, cacheBytes))
+        while (_chunks.TryPeek(out var oldest) && CanRelease(oldest, cacheBytes))
         {
             _chunks.Dequeue();
             Bytes -= oldest.Bytes.Length;
@@ -218,7 +218,7 @@ public sealed class LogArena
         }
     }
 
-    private bool MayGo(ArenaChunk chunk, long cacheBytes) =>
+    private bool CanRelease(ArenaChunk chunk, long cacheBytes) =>
         chunk != _current
         && chunk.LastIndex <= _handed
         && chunk.LastWrite <= _persisted

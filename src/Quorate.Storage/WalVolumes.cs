@@ -177,7 +177,7 @@ internal sealed class WalVolumes(IFileSystem files, string path) : IDisposable
     private static bool IsWal(string name) => DirectoryLife.Of(name)?.Wal == name;
 
     private static bool IsLogFile(string name) => WalSegment.IdOf(name) is not null || name == StateSlots.Name
-        || DamagedFiles.IsOne(name) || name.EndsWith(AtomicFile.TempExtension, StringComparison.Ordinal);
+        || DamagedFiles.IsDamagedName(name) || name.EndsWith(AtomicFile.TempExtension, StringComparison.Ordinal);
 
     private static string Normalize(string folder) => Path.TrimEndingDirectorySeparator(Path.GetFullPath(folder));
 

@@ -33,7 +33,7 @@ internal sealed class CommandApplier(WriteBatch batch)
             CommittedKind.Noop => default,
             CommittedKind.Command when authError != ApplyError.None => new ApplyResult { Error = authError },
             CommittedKind.Command when CommandHead.HasWriteId(entry.Payload.Span) => ApplyInSlot(entry),
-            CommittedKind.Command when CommandHead.NamesRequest(entry.Payload.Span) => ApplyOnce(entry),
+            CommittedKind.Command when CommandHead.HasRequestId(entry.Payload.Span) => ApplyOnce(entry),
             CommittedKind.Command => ApplyCommand(entry),
             CommittedKind.ConfigChange => ApplyConfig(entry),
             _ => throw new UnknownCommandException(
@@ -161,7 +161,7 @@ internal sealed class CommandApplier(WriteBatch batch)
     private ApplyResult ApplyCommand(in CommittedEntry entry)
     {
         var payload = entry.Payload.Span;
-        if (batch.Tables.Alarms.StopsWrites && !GoesOnDespiteCorruption(payload))
+        if (batch.Tables.Alarms.StopsWrites && !IsAllowedWhileCorrupt(payload))
         {
             return new ApplyResult { Error = ApplyError.Corrupt };
         }
@@ -211,7 +211,7 @@ internal sealed class CommandApplier(WriteBatch batch)
     // - Cluster housekeeping, such as changes to alarms and to the feature level.
     // - Lease renewals, so that leases survive the alarm.
     // - Auth commands, as in etcd, so that an operator can log in to disarm the alarm.
-    private static bool GoesOnDespiteCorruption(ReadOnlySpan<byte> payload) =>
+    private static bool IsAllowedWhileCorrupt(ReadOnlySpan<byte> payload) =>
         CommandHead.TryRead(payload, out _, out var kind) > 0 && kind is CommandFormat.Alarm or CommandFormat.AnyAlarm
             or CommandFormat.MemberPublish or CommandFormat.FeatureLevel or CommandFormat.LeaseRenew
             or CommandFormat.LeaseRenewBatch or CommandFormat.LeaseCheckpoint or CommandFormat.Release

@@ -40,13 +40,13 @@ internal sealed unsafe class Compactor(KvTable table)
     // copied, and _target receives their surviving records.
     private int _runParts;
     private RecordChunk? _target;
-    private volatile bool _isPassOwed;
+    private volatile bool _isPassPending;
 
     /// <summary>
     /// Whether the compactor has yet to finish a pass over the memory chunks since the last compaction. A pass counts
     /// as finished even if it skipped chunks that open read views still use. Thread-safe.
     /// </summary>
-    public bool IsPassOwed => _isPassOwed;
+    public bool IsPassPending => _isPassPending;
 
     /// <summary>The floors below which records may have been dropped.</summary>
     public HistoryFloors Reclaimed => _floors.Compact > 0 ? _floors : HistoryFloors.None;
@@ -58,7 +58,7 @@ internal sealed unsafe class Compactor(KvTable table)
     public void Note(HistoryFloors floors, long batch)
     {
         _noted = (floors, batch);
-        _isPassOwed = true;
+        _isPassPending = true;
     }
 
     /// <summary>
@@ -116,7 +116,7 @@ internal sealed unsafe class Compactor(KvTable table)
             if (_at >= _log.Count - 1)
             {
                 _at = -1;
-                _isPassOwed = _wantsPass;
+                _isPassPending = _wantsPass;
                 return false;
             }
 

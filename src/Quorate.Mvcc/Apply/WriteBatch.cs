@@ -114,7 +114,7 @@ internal sealed unsafe class WriteBatch(KvTable table, StateMachineOptions optio
         var (before, isCompaction) = (Floors, floors.LastCompaction(compact) > CompactRevision);
         Replace(floors);
         CompactRevision = compact;
-        HasRaisedFloors = table.GiveUp(before, Floors, isCompaction);
+        HasRaisedFloors = table.RecordDiscarded(before, Floors, isCompaction);
         foreach (var range in floors.Ranges)
         {
             HashEffect((ulong)range.Floor);

@@ -46,7 +46,7 @@ public readonly record struct CommandHead(
         (flags & ~(CommandFormat.PrincipalFlag | CommandFormat.WriteIdFlag | CommandFormat.StampFlag)) == 0;
 
     /// <summary>Whether an encoded command has a request id.</summary>
-    internal static bool NamesRequest(ReadOnlySpan<byte> source) =>
+    internal static bool HasRequestId(ReadOnlySpan<byte> source) =>
         source.Length >= CommandFormat.HeadBytes && (source[2] & CommandFormat.RequestFlag) != 0;
 
     /// <summary>Reads the header of an encoded command.</summary>
@@ -189,6 +189,6 @@ public readonly record struct CommandHead(
 
         var floor = BinaryPrimitives.TryReadUInt64LittleEndian(source[at..], out var read) ? read : 0;
         head = head with { Floor = floor };
-        return head.Floor == 0 || NamesRequest(source) ? 0 : at + sizeof(ulong);
+        return head.Floor == 0 || HasRequestId(source) ? 0 : at + sizeof(ulong);
     }
 }

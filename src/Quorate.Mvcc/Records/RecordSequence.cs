@@ -42,7 +42,7 @@ internal unsafe struct RecordScan(RecordSequence records)
         }
 
         var scan = new RecordScan(records) { _next = Math.Max(low - 1, 0) };
-        scan.PassOlderThan(revision);
+        scan.SkipOlderThan(revision);
         for (var record = scan.Next(); record is not null; record = scan.Next())
         {
             if (record->ModRevision >= revision)
@@ -85,7 +85,7 @@ internal unsafe struct RecordScan(RecordSequence records)
 
     // Moves to the next chunk part, and uses the chunk's sparse index of record offsets (Marks) to skip records older
     // than the revision. It searches from the end, because watchers usually want recent revisions.
-    private void PassOlderThan(long revision)
+    private void SkipOlderThan(long revision)
     {
         if (_next == records.Count)
         {

@@ -115,7 +115,7 @@ internal sealed class FrameReader(FrameReader.IRows rows)
                 $"The snapshot has format version {version}; this node supports only version {StateFormat.Version}.");
         }
 
-        return Took(bytes[..length], Stage.Table);
+        return Consume(bytes[..length], Stage.Table);
     }
 
     private int TakeTable(ReadOnlySpan<byte> bytes)
@@ -123,7 +123,7 @@ internal sealed class FrameReader(FrameReader.IRows rows)
         int nameLength = bytes[0];
         if (nameLength == 0)
         {
-            return Took(bytes[..1], Stage.Checksum);
+            return Consume(bytes[..1], Stage.Checksum);
         }
 
         var length = 1 + nameLength + sizeof(ushort);
@@ -134,7 +134,7 @@ internal sealed class FrameReader(FrameReader.IRows rows)
 
         _table = Encoding.ASCII.GetString(bytes.Slice(1, nameLength));
         rows.BeginTable(_table, BinaryPrimitives.ReadUInt16LittleEndian(bytes[(1 + nameLength)..]));
-        return Took(bytes[..length], Stage.Row);
+        return Consume(bytes[..length], Stage.Row);
     }
 
     private int TakeRow(ReadOnlySpan<byte> bytes)
@@ -148,7 +148,7 @@ internal sealed class FrameReader(FrameReader.IRows rows)
         if (rowLength == 0)
         {
             rows.EndTable();
-            return Took(bytes[..sizeof(uint)], Stage.Table);
+            return Consume(bytes[..sizeof(uint)], Stage.Table);
         }
 
         if (rowLength > StateFormat.RowBytesMax)
@@ -163,7 +163,7 @@ internal sealed class FrameReader(FrameReader.IRows rows)
         }
 
         rows.Row(bytes[sizeof(uint)..length]);
-        return Took(bytes[..length], Stage.Row);
+        return Consume(bytes[..length], Stage.Row);
     }
 
     private int TakeChecksum(ReadOnlySpan<byte> bytes)
@@ -182,7 +182,7 @@ internal sealed class FrameReader(FrameReader.IRows rows)
         return sizeof(uint);
     }
 
-    private int Took(ReadOnlySpan<byte> bytes, Stage next)
+    private int Consume(ReadOnlySpan<byte> bytes, Stage next)
     {
         _checksum = StateFormat.Checksum(_checksum, bytes);
         _stage = next;

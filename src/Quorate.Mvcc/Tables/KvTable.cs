@@ -15,7 +15,7 @@ internal sealed unsafe class KvTable : IVersionSink, IDisposable
     private readonly NativeBuffer<ulong> _restored = new();
     private long _writtenBytes;
     private long _outdatedBytes;
-    private long _givenUpBytes;
+    private long _discardedBytes;
     private long _retainedBytes;
     private long _liveRecordBytes;
     private (long Revision, long Bytes) _tombstones;
@@ -54,10 +54,10 @@ internal sealed unsafe class KvTable : IVersionSink, IDisposable
     public long LiveBytes { get; private set; }
 
     /// <inheritdoc cref="StateMachineStats.KeptBytes"/>
-    public long KeptBytes => _writtenBytes - _givenUpBytes;
+    public long KeptBytes => _writtenBytes - _discardedBytes;
 
     /// <summary>The size of all versions that compactions have discarded since this table was created.</summary>
-    public long CompactedBytes => _givenUpBytes;
+    public long CompactedBytes => _discardedBytes;
 
     /// <summary>
     /// Whether any discarded memory chunks or segment files are waiting to be freed once their readers finish.
@@ -195,7 +195,7 @@ internal sealed unsafe class KvTable : IVersionSink, IDisposable
     /// Updates the byte counts when history is discarded. The two <c>HistoryFloors</c> give the compact revision of
     /// each key range before and after the change. Returns whether any compact revision has advanced.
     /// </summary>
-    public bool GiveUp(HistoryFloors from, HistoryFloors to, bool isCompaction)
+    public bool RecordDiscarded(HistoryFloors from, HistoryFloors to, bool isCompaction)
     {
         var reader = new KvReader(Index, Index.Root, Segments?.Current);
         var dropped = new DroppedBytes(reader, from, to);
@@ -203,10 +203,10 @@ internal sealed unsafe class KvTable : IVersionSink, IDisposable
         // Update the total size of the discarded versions. For a compaction, adding them up would visit most keys.
         // Instead, start from the size of all versions that are outdated at the compact revision, and subtract those
         // that retention policies keep.
-        _givenUpBytes = (isCompaction
+        _discardedBytes = (isCompaction
             ? OutdatedAt(to.Compact) - new DroppedBytes(reader, to, to with { Ranges = [] }).TryWalk(dropped.Revisions)
-            : _givenUpBytes + dropped.TryWalk(dropped.Revisions))
-            ?? _givenUpBytes + dropped.Scan(Log.Sequence);
+            : _discardedBytes + dropped.TryWalk(dropped.Revisions))
+            ?? _discardedBytes + dropped.Scan(Log.Sequence);
         CountRetained(to);
         Usage.OnCompacted(dropped, reader, Log.Sequence, to);
         return dropped.Revisions > 0;
@@ -217,7 +217,7 @@ internal sealed unsafe class KvTable : IVersionSink, IDisposable
     /// protected from compaction.
     /// </summary>
     public void CountRetained(HistoryFloors floors) =>
-        _retainedBytes = floors.IsUniform ? 0 : Math.Max(0, OutdatedAt(floors.Compact) - _givenUpBytes);
+        _retainedBytes = floors.IsUniform ? 0 : Math.Max(0, OutdatedAt(floors.Compact) - _discardedBytes);
 
     /// <summary>Frees the memory and segment files that the table no longer uses and no open view can reach.</summary>
     public void Sweep(PinTable pins)
@@ -298,7 +298,7 @@ internal sealed unsafe class KvTable : IVersionSink, IDisposable
     private long OutdatedAt(long compact)
     {
         var last = Log.LastAt(compact);
-        return last is not null ? last->OutdatedBytes : _givenUpBytes;
+        return last is not null ? last->OutdatedBytes : _discardedBytes;
     }
 
     private static ulong ValueOf(Record* record, ulong position) =>

@@ -55,7 +55,7 @@ public sealed class SnapshotDirectory
         var snapshots = new SnapshotDirectory(files, directory, identity);
         foreach (var name in files.List(directory))
         {
-            snapshots.TakeUp(name);
+            snapshots.RegisterFile(name);
         }
 
         snapshots.Sort();
@@ -214,7 +214,7 @@ public sealed class SnapshotDirectory
             var kept = _snapshots.Count(snapshot => snapshot.Last.Index > upTo) + count;
             try
             {
-                RemoveBehind(kept);
+                RemoveAllButNewest(kept);
             }
             catch (DiskFullException full)
             {
@@ -289,7 +289,7 @@ public sealed class SnapshotDirectory
         }
     }
 
-    private void RemoveBehind(int kept)
+    private void RemoveAllButNewest(int kept)
     {
         if (_snapshots.Count <= kept)
         {
@@ -307,7 +307,7 @@ public sealed class SnapshotDirectory
         _files.SyncDirectory(_directory);
     }
 
-    private void TakeUp(string name)
+    private void RegisterFile(string name)
     {
         var path = PathOf(name);
         if (name.EndsWith(AtomicFile.TempExtension, StringComparison.Ordinal))
@@ -316,7 +316,7 @@ public sealed class SnapshotDirectory
         }
         else if (SnapshotFormat.LastOf(name) is not { } last)
         {
-            if (!DamagedFiles.IsOne(name) && SnapshotFormat.SegmentIdOf(name) is null
+            if (!DamagedFiles.IsDamagedName(name) && SnapshotFormat.SegmentIdOf(name) is null
                 && name is not (ScrubProgress.FileName or ErasedPurges.FileName or WalPosition.FileName
                     or DataDirectory.ConflictMarker))
             {
@@ -327,12 +327,12 @@ public sealed class SnapshotDirectory
         {
             using (reader)
             {
-                TakeUp(name, last, reader.Metadata);
+                RegisterFile(name, last, reader.Metadata);
             }
         }
     }
 
-    private void TakeUp(string name, EntryId last, SnapshotMetadata metadata)
+    private void RegisterFile(string name, EntryId last, SnapshotMetadata metadata)
     {
         if (metadata.Last == last)
         {

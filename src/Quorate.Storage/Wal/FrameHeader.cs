@@ -220,11 +220,11 @@ internal readonly record struct FrameHeader
 
     private bool Fits(int segmentLength) =>
         Copy <= FrameCopy.SecondOfTwo
-        && HasSensibleParts(segmentLength - Bytes)
+        && HasValidParts(segmentLength - Bytes)
         && Start >= Block
         && Size <= segmentLength - Offset;
 
-    private bool HasSensibleParts(long space)
+    private bool HasValidParts(long space)
     {
         var last = -1L;
         foreach (ref readonly var part in Parts.Span)

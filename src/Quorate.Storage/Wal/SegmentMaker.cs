@@ -19,11 +19,11 @@ internal sealed class SegmentMaker : IDisposable
     private readonly Lock _gate = new();
     private readonly Queue<WalSegment> _prepared;
     private int _waitingBytes;
-    private bool _unfitLeaves;
+    private bool _isDeletingUnfit;
     private volatile DiskFullException? _rejected;
 
     private ulong _nextId;
-    private WalSegment? _leaving;
+    private WalSegment? _deleting;
     private IFile? _making;
     private int _makingBytes;
     private int _zeroed;
@@ -75,7 +75,7 @@ internal sealed class SegmentMaker : IDisposable
     /// Whether the creation or deletion of a WAL segment file is incomplete. This includes a creation that failed
     /// because the disk was full. Background thread only.
     /// </summary>
-    public bool HasUnfinishedFile => _leaving is not null || _making is not null || NoSpace;
+    public bool HasUnfinishedFile => _deleting is not null || _making is not null || NoSpace;
 
     /// <summary>Whether a prepared segment is available.</summary>
     public bool HasPrepared
@@ -84,7 +84,7 @@ internal sealed class SegmentMaker : IDisposable
         {
             lock (_gate)
             {
-                return !_unfitLeaves && _prepared.Count > 0;
+                return !_isDeletingUnfit && _prepared.Count > 0;
             }
         }
     }
@@ -107,7 +107,7 @@ internal sealed class SegmentMaker : IDisposable
     {
         lock (_gate)
         {
-            if (!_unfitLeaves && _prepared.TryPeek(out var next) && CanHold(next, frameBytes))
+            if (!_isDeletingUnfit && _prepared.TryPeek(out var next) && CanHold(next, frameBytes))
             {
                 // Checkpoints hard-link WAL files only to reuse the values in them, and this one has none yet.
                 (_waitingBytes, next.MayBeLinked) = (0, false);
@@ -157,15 +157,15 @@ internal sealed class SegmentMaker : IDisposable
 
     private bool TryStep()
     {
-        if (_leaving is not null)
+        if (_deleting is not null)
         {
-            FinishLeaving(_leaving);
+            FinishDeleting(_deleting);
             return true;
         }
 
         if (_making is not null)
         {
-            GoOn(_making);
+            ContinuePreparing(_making);
             return true;
         }
 
@@ -217,7 +217,7 @@ internal sealed class SegmentMaker : IDisposable
             {
                 // The caller will delete this WAL segment. The writer must never skip a segment that still exists, so
                 // block it from taking the next one until the deletion is durable.
-                _unfitLeaves = true;
+                _isDeletingUnfit = true;
                 unfit = _prepared.Dequeue();
                 return 0;
             }
@@ -290,7 +290,7 @@ internal sealed class SegmentMaker : IDisposable
 
     // Zeroes the next part of the new segment, or finishes the segment. Each part is synced separately, so that one
     // large fsync never delays the log's own writes.
-    private void GoOn(IFile file)
+    private void ContinuePreparing(IFile file)
     {
         if (_zeroed < _makingBytes)
         {
@@ -319,11 +319,11 @@ internal sealed class SegmentMaker : IDisposable
     // disagree.
     private void Recycle(WalSegment trimmed)
     {
-        _leaving = trimmed;
+        _deleting = trimmed;
         trimmed.Dispose();
         _files.Rename(PathOf(trimmed.Id), TempPath);
         _files.SyncDirectory(_directory);
-        _leaving = null;
+        _deleting = null;
         if (trimmed.Id < _segments.FirstClean)
         {
             // The old contents may include values that a purge must erase. Overwrite them with zeros in place, which
@@ -397,14 +397,14 @@ internal sealed class SegmentMaker : IDisposable
 
     private void Remove(WalSegment segment)
     {
-        _leaving = segment;
+        _deleting = segment;
         segment.Dispose();
-        FinishLeaving(segment);
+        FinishDeleting(segment);
     }
 
     // Durably deletes a WAL segment's file. If this fails on a full disk, it is retried before any other segment is
     // created or deleted. That keeps the segment ids on disk consecutive.
-    private void FinishLeaving(WalSegment segment)
+    private void FinishDeleting(WalSegment segment)
     {
         var path = PathOf(segment.Id);
         if (segment.IsDamaged)
@@ -418,10 +418,10 @@ internal sealed class SegmentMaker : IDisposable
         }
 
         _files.SyncDirectory(_directory);
-        _leaving = null;
+        _deleting = null;
         lock (_gate)
         {
-            _unfitLeaves = false;
+            _isDeletingUnfit = false;
         }
 
         _facts.Add(new StorageFact.SegmentRemoved(segment.Id));

@@ -162,7 +162,7 @@ internal sealed partial class WalRecovery(IFileSystem files, string directory, L
             {
                 _segments.Add(OpenSegment(path, id));
             }
-            else if (name != StateSlots.Name && !DamagedFiles.IsOne(name) && !WalVolumes.IsIgnored(name))
+            else if (name != StateSlots.Name && !DamagedFiles.IsDamagedName(name) && !WalVolumes.IsIgnored(name))
             {
                 _facts.Add(new StorageFact.UnknownFile(path));
             }

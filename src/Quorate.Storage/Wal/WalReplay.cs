@@ -147,13 +147,13 @@ internal sealed class GroupReplay(GroupId id)
             return fault;
         }
 
-        KeepInStep(before);
+        TrimToTable(before);
         return null;
     }
 
     // Trims _headers and _configs to the log entries that remain in Table. Table loses entries only at its start or its
     // end.
-    private void KeepInStep(LogIndex before)
+    private void TrimToTable(LogIndex before)
     {
         if (Table.Count == 0)
         {
