@@ -46,7 +46,9 @@ internal sealed unsafe class StateCheckpoint : IDisposable
         _rewriteBytes =
             rewrites ? Math.Max(owner.Options.SegmentBytes, RewrittenPerFlushed * _view.Stats.UnflushedBytes) : 0;
         LargeValues = owner.Table.Segments!.Logged.ToArray();
-        (Owner, TailEnd, Rewrites) = (owner, tailEnd, rewrites);
+        Owner = owner;
+        TailEnd = tailEnd;
+        Rewrites = rewrites;
         (Applied, Compact, CompactedBytes) = (_view.Applied, _view.CompactRevision.Value, owner.Table.CompactedBytes);
     }
 
@@ -173,7 +175,8 @@ internal sealed unsafe class StateCheckpoint : IDisposable
         var dead = new byte[(segment.Info.Rows + 7) / 8];
         dead.AsSpan().Fill(byte.MaxValue);
         dead[^1] >>= -segment.Info.Rows & 7;
-        var (liveRows, liveBytes) = (0, 0L);
+        var liveRows = 0;
+        var liveBytes = 0L;
         Seek(segment.FirstRevision, segment.FirstRow, segment.LastRow);
         for (var record = Next(); record is not null; record = Next())
         {
@@ -213,7 +216,8 @@ internal sealed unsafe class StateCheckpoint : IDisposable
             Seek(_set.TailRevision, _set.TailStart, TailEnd.Row - 1);
         }
 
-        (_at, _isCopying) = (_at + 1, true);
+        _at = _at + 1;
+        _isCopying = true;
     }
 
     private void Copy(int bytesMax)
@@ -276,7 +280,8 @@ internal sealed unsafe class StateCheckpoint : IDisposable
     {
         // A revision's records may span segment files, so the scan may start too early. Skip the records numbered below
         // firstRow.
-        (_records, _lastRow) = (RecordScan.From(_view.Root.Records, revision), lastRow);
+        _records = RecordScan.From(_view.Root.Records, revision);
+        _lastRow = lastRow;
         var ahead = _records;
         for (var record = ahead.Next(); record is not null && record->Row < firstRow; record = ahead.Next())
         {

@@ -278,7 +278,8 @@ public sealed class StateMachine : IDisposable
     {
         RequireNotBroken();
         _table.BeginBatch(NextBatch);
-        var (segments, root) = (_table.Segments!, checkpoint.Root!);
+        var segments = _table.Segments!;
+        var root = checkpoint.Root!;
         StoreInvariant.Holds(checkpoint.Base == segments.Current.Files, "one checkpoint is under way at a time");
         segments.Adopt(checkpoint.TakeSegments(), checkpoint.TailEnd, root.Meta, root.Tables);
         Publish();
@@ -325,7 +326,8 @@ public sealed class StateMachine : IDisposable
     /// </summary>
     internal StateMachine WithoutKeys()
     {
-        var (root, standIn) = (_board.Current, new StateMachine(Options) { IsUnloaded = true });
+        var root = _board.Current;
+        var standIn = new StateMachine(Options) { IsUnloaded = true };
         standIn.BeginRestore();
         standIn.Table.Usage.Track(root.Tables.Policies, root.Usage.Zip(root.Space));
         standIn.EndRestore(MetaRow.Of(root), root.Tables);

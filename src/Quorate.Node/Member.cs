@@ -120,7 +120,9 @@ public sealed partial class Member : IDisposable
         get
         {
             using var view = OpenView();
-            var (applied, first, last) = (view.Applied.Index, _appliedAtStart.Value, _committedAtStart.Value);
+            var applied = view.Applied.Index;
+            var first = _appliedAtStart.Value;
+            var last = _committedAtStart.Value;
             return applied < last ? (int)(100 * (applied - first) / (last - first)) : null;
         }
     }
@@ -407,7 +409,8 @@ public sealed partial class Member : IDisposable
 
     private void LogStartup()
     {
-        var (identity, logger) = (_process.Identity, _process.Logger);
+        var identity = _process.Identity;
+        var logger = _process.Logger;
         if (identity.ClusterId == UInt128.Zero)
         {
             logger.BelongsToNoCluster(identity.Name, string.Join(", ", _options.AdvertisePeerUrls));

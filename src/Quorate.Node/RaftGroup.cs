@@ -30,7 +30,8 @@ internal sealed class RaftGroup : IDisposable
         GroupId id, MemberProcess process, RecoveredGroup start, StateInUse state, MembershipState membership)
     {
         // Create the Raft core, and the context that all components share.
-        var (options, hub) = (process.Options, process.Hub);
+        var options = process.Options;
+        var hub = process.Hub;
         var raftOptions = options.ToRaftOptions(process.Identity.Self);
         var core = new RaftCore(raftOptions, start.ToRaftStart(), process.Seams.Random);
         var view = new CoreView(core);

@@ -129,7 +129,8 @@ internal sealed class Progress(
         }
         else if (RemovedAt == 0)
         {
-            (RemovedAt, RemovedBy) = (tick, index);
+            RemovedAt = tick;
+            RemovedBy = index;
         }
     }
 

@@ -65,7 +65,8 @@ public sealed partial class RaftCore
 
     private (int Place, int Places) PlaceAmongVoters(NodeId member, NodeId without)
     {
-        var (place, places) = (0, 0);
+        var place = 0;
+        var places = 0;
         foreach (var voter in _log.Config.AllVoters())
         {
             place += voter.CompareTo(member) < 0 && voter != without ? 1 : 0;

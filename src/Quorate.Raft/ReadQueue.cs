@@ -57,7 +57,9 @@ internal sealed class ReadQueue(int readsMax)
             _rounds.Enqueue(new ReadRound(number, commit, _waiting));
         }
 
-        (Round, _startedAt, _waiting) = (number, tick, 0);
+        Round = number;
+        _startedAt = tick;
+        _waiting = 0;
     }
 
     /// <summary>

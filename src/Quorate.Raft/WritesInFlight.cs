@@ -54,7 +54,8 @@ internal sealed class WritesInFlight(HardState hardState, LogIndex persisted)
     public bool TryOldest(out ulong tick, out long bytes)
     {
         var any = _unacknowledged.TryPeek(out var oldest);
-        (tick, bytes) = (oldest.Tick, oldest.Bytes);
+        tick = oldest.Tick;
+        bytes = oldest.Bytes;
         return any;
     }
 

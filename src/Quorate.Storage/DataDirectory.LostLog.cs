@@ -58,7 +58,8 @@ public sealed partial class DataDirectory
         var lastHeld = left.LastHeld > LastHeld ? left.LastHeld : LastHeld;
         var content = new IdentityFile(Identity, NextLife()) { LastHeld = lastHeld };
         PrepareLife(content, new DirectoryStart { Log = log, FirstFrame = first }, _peers);
-        (_damaged, _content) = (_content, content);
+        _damaged = _content;
+        _content = content;
     }
 
     private void SetDamagedAside()

@@ -121,7 +121,8 @@ internal sealed class FilePool(IFileSystem files, int openMax)
         {
             var handle = file.Handle;
             file.Node.List?.Remove(file.Node);
-            (file.Handle, file.IsDisposed) = (null, isFinal);
+            file.Handle = null;
+            file.IsDisposed = isFinal;
             _open -= handle is null ? 0 : 1;
             return handle;
         }

@@ -96,7 +96,8 @@ internal sealed record IdentityFile(DirectoryIdentity Identity, DirectoryLife Li
     public static IdentityFile Read(string path, ReadOnlySpan<byte> bytes)
     {
         var half = bytes[(bytes.Length / 2)..];
-        var (first, second) = (FindFault(bytes), FindFault(half));
+        var first = FindFault(bytes);
+        var second = FindFault(half);
         if (first is null || second is null)
         {
             var serving = first is null ? bytes : half;

@@ -30,8 +30,11 @@ public sealed class DamageException : StorageException
     /// <param name="what">What is wrong there, as the end of a sentence.</param>
     /// <param name="inner">The underlying I/O error, or null.</param>
     public DamageException(string path, long offset, string what, Exception? inner = null)
-        : base(path, $"{path} is damaged at offset {offset}: {what}. {Advice}", inner) =>
-        (Offset, What) = (offset, what);
+        : base(path, $"{path} is damaged at offset {offset}: {what}. {Advice}", inner)
+    {
+        Offset = offset;
+        What = what;
+    }
 
     /// <summary>Where the damage begins, in bytes.</summary>
     public long Offset { get; }

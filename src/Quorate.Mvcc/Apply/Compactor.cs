@@ -106,7 +106,9 @@ internal sealed unsafe class Compactor(KvTable table)
 
         if (_at < 0)
         {
-            (_at, _heldBy, _wantsPass) = (0, 0, false);
+            _at = 0;
+            _heldBy = 0;
+            _wantsPass = false;
         }
 
         var held = NewestBefore(_since, pins);
@@ -145,7 +147,9 @@ internal sealed unsafe class Compactor(KvTable table)
     // Tries to start a run: adjacent sparse chunks whose surviving records fit in one new chunk.
     private bool TryBeginRun(ref long examined)
     {
-        var (count, usedBytes, keptBytes) = (0, 0L, 0L);
+        var count = 0;
+        var usedBytes = 0L;
+        var keptBytes = 0L;
         for (var at = _at; at < _log.Count - 1 && IsSparse(_log[at]); at++)
         {
             var used = _log[at].Bytes;
@@ -161,7 +165,9 @@ internal sealed unsafe class Compactor(KvTable table)
                 break;
             }
 
-            (count, usedBytes, keptBytes) = (count + 1, usedBytes + used, keptBytes + kept);
+            count = count + 1;
+            usedBytes = usedBytes + used;
+            keptBytes = keptBytes + kept;
         }
 
         examined++;
@@ -198,7 +204,8 @@ internal sealed unsafe class Compactor(KvTable table)
     {
         var listed = _target is { Used: > 0 } ? 1 : 0;
         var changed = new List<ChunkPart>();
-        var (taken, bytesLeft) = (0, bytesMax);
+        var taken = 0;
+        var bytesLeft = bytesMax;
         while (taken < _runParts && bytesLeft > 0)
         {
             var part = _log[_at + listed + taken++];

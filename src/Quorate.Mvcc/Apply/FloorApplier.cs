@@ -66,7 +66,8 @@ internal sealed unsafe class FloorApplier(WriteBatch batch)
     /// </summary>
     public void OnPolicyChanged(PolicyTable before, ReadOnlySpan<byte> prefix)
     {
-        var (secondsBefore, seconds) = (RetentionOf(before, prefix), RetentionOf(batch.Tables.Policies, prefix));
+        var secondsBefore = RetentionOf(before, prefix);
+        var seconds = RetentionOf(batch.Tables.Policies, prefix);
         if (seconds != secondsBefore)
         {
             var isShortened = seconds > 0 && seconds < secondsBefore;
@@ -82,7 +83,8 @@ internal sealed unsafe class FloorApplier(WriteBatch batch)
     // an earlier revision if its retention policy still requires the history.
     private void Advance(FloorTable table, Revision compaction, long nowMs, CompactPrefixCommand? further = null)
     {
-        var (policies, compact) = (batch.Tables.Policies, Math.Max(compaction.Value, batch.CompactRevision.Value));
+        var policies = batch.Tables.Policies;
+        var compact = Math.Max(compaction.Value, batch.CompactRevision.Value);
         var keeps = policies.Prefixes.Any(static policy => policy.KeepHistorySeconds > 0);
         var account = further is null ? -1 : policies.SearchPrefix(further.Prefix.Span);
         if (!keeps && batch.Floors.IsUniform && account < 0)
@@ -98,7 +100,8 @@ internal sealed unsafe class FloorApplier(WriteBatch batch)
         {
             var policy = policies.Innermost(ranges[at].Start);
             var isFurther = account >= 0 && policies.NearestLimited(policy) == account;
-            var (seconds, upTo) = (policies.RetentionAt(policy), isFurther ? further!.Revision : compaction.Value);
+            var seconds = policies.RetentionAt(policy);
+            var upTo = isFurther ? further!.Revision : compaction.Value;
             if (!targets.TryGetValue((seconds, upTo), out var target))
             {
                 var expired = seconds == 0 ? long.MaxValue : FindLastBefore(nowMs - (seconds * 1000));
@@ -165,7 +168,8 @@ internal sealed unsafe class FloorApplier(WriteBatch batch)
 
     private List<FloorRange> Split(IEnumerable<byte[]> keys)
     {
-        var (floors, uniform) = (batch.Floors, FloorAt(batch.CompactRevision.Value));
+        var floors = batch.Floors;
+        var uniform = FloorAt(batch.CompactRevision.Value);
         return floors.SplitAt(keys).ConvertAll(key => (floors.FindHighest(key, []) ?? uniform) with { Start = key });
     }
 

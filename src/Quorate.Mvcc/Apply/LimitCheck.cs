@@ -98,7 +98,8 @@ internal sealed unsafe class LimitCheck
 
     private void CountOtherKeys(KeySpan range)
     {
-        var (reader, next) = (_batch.Reader, CountBelow(range.Key));
+        var reader = _batch.Reader;
+        var next = CountBelow(range.Key);
         var (cursor, end) = reader.Seek(range.Key.Span, range.RangeEnd.Span);
         for (; !cursor.IsAt(end); cursor.MoveNext())
         {

@@ -111,7 +111,8 @@ internal sealed unsafe class WriteBatch(KvTable table, StateMachineOptions optio
     /// <summary>Sets the compact revisions of the store and of each key range. None of them may decrease.</summary>
     public void RaiseFloors(FloorTable floors, Revision compact)
     {
-        var (before, isCompaction) = (Floors, floors.LastCompaction(compact) > CompactRevision);
+        var before = Floors;
+        var isCompaction = floors.LastCompaction(compact) > CompactRevision;
         Replace(floors);
         CompactRevision = compact;
         HasRaisedFloors = table.RecordDiscarded(before, Floors, isCompaction);

@@ -52,7 +52,8 @@ internal sealed class CheckpointExport : IDisposable
 
         for (var read = 0L; read < bytesMax && _index.HasNext;)
         {
-            var (isDead, offset) = (segments[_segment].IsDead(_index.Ordinal), _index.ValueOffset);
+            var isDead = segments[_segment].IsDead(_index.Ordinal);
+            var offset = _index.ValueOffset;
             var row = _index.Next();
             read += row.Length + (isDead ? 0 : row.ValueLength);
             if (!isDead)

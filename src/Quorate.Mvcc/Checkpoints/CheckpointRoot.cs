@@ -69,7 +69,8 @@ internal sealed record CheckpointRoot(IReadOnlyList<SegmentInfo> Segments, MetaR
             return null;
         }
 
-        var (state, buffer) = (new StateReader(options, versions: null), new byte[StepBytes]);
+        var state = new StateReader(options, versions: null);
+        var buffer = new byte[StepBytes];
         for (var read = source(buffer); read > 0; read = source(buffer))
         {
             state.Feed(buffer.AsSpan(0, read));
@@ -121,7 +122,8 @@ internal sealed record CheckpointRoot(IReadOnlyList<SegmentInfo> Segments, MetaR
 
     private IEnumerable<ReadOnlyMemory<byte>> EncodeTables()
     {
-        var (encoder, buffer) = (new StateEncoder(Meta, Tables, versions: null), new ArrayBufferWriter<byte>());
+        var encoder = new StateEncoder(Meta, Tables, versions: null);
+        var buffer = new ArrayBufferWriter<byte>();
         while (encoder.WriteNext(buffer, StepBytes / 2))
         {
             yield return buffer.WrittenMemory;

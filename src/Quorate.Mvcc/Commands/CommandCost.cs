@@ -50,7 +50,8 @@ internal static class CommandCost
             return Unbounded;
         }
 
-        var (compares, operations) = (NumberAt(body, 0), NumberAt(body, 1) + NumberAt(body, 2));
+        var compares = NumberAt(body, 0);
+        var operations = NumberAt(body, 1) + NumberAt(body, 2);
         body = body[CommandFormat.TxnFixedBytes..];
         var count = 0;
         for (; count < compares + operations; count++)

@@ -7,7 +7,8 @@ public static partial class CommandValidator
 {
     private static CommandFault? ValidateCommit(CommitCommand commit, CommandBounds bounds)
     {
-        var (size, sizeMax) = (TransactionLimits.SizeOf(commit), TransactionLimits.CommitBytesMax(bounds));
+        var size = TransactionLimits.SizeOf(commit);
+        var sizeMax = TransactionLimits.CommitBytesMax(bounds);
         if (size > sizeMax)
         {
             return new CommandFault(

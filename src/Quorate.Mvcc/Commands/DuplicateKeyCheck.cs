@@ -161,7 +161,8 @@ internal sealed class DuplicateKeyCheck
     // The first position whose key is not less than this one.
     private int PositionOf(ReadOnlySpan<byte> key)
     {
-        var (low, high) = (0, _keys.Length);
+        var low = 0;
+        var high = _keys.Length;
         while (low < high)
         {
             var middle = (low + high) >> 1;

@@ -20,8 +20,12 @@ internal sealed class ChangeListing
     private long _matches;
     private HistoryToken _position;
 
-    private ChangeListing(HistoryQuery query, VersionSelection page, HistoryToken start) =>
-        (_query, _page, _position) = (query, page, start);
+    private ChangeListing(HistoryQuery query, VersionSelection page, HistoryToken start)
+    {
+        _query = query;
+        _page = page;
+        _position = start;
+    }
 
     /// <summary>Selects one page of changes. The requested interval may extend beyond the retained history.</summary>
     public static VersionSelection Select(ReadView view, HistoryQuery query, long nowMs)
@@ -69,7 +73,9 @@ internal sealed class ChangeListing
     // listing is complete.
     private bool Fill(IEnumerable<(long Revision, KeptVersion? Change)> source)
     {
-        var (author, since, visits) = (Encoding.UTF8.GetBytes(_query.Author), _position.From, 0);
+        var author = Encoding.UTF8.GetBytes(_query.Author);
+        var since = _position.From;
+        var visits = 0;
         foreach (var (revision, visited) in source.TakeWhile(visit => visit.Revision >= since))
         {
             if (revision != _position.To)

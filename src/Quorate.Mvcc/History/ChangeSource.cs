@@ -50,7 +50,8 @@ internal static class ChangeSource
     // cost exceeds visitsMax. It never gives up on a single key.
     private static PriorityQueue<KeptVersion, long>? FindNewest(ReadView view, SpanSet scope, long until, int visitsMax)
     {
-        var (newest, visits) = (new PriorityQueue<KeptVersion, long>(), 0L);
+        var newest = new PriorityQueue<KeptVersion, long>();
+        var visits = 0L;
         foreach (var range in scope.Ranges)
         {
             var (place, end) = view.Reader.Seek(range.Key.Span, range.RangeEnd.Span);

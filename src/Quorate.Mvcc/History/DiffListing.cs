@@ -15,7 +15,9 @@ internal static class DiffListing
     /// </summary>
     public static VersionSelection Select(ReadView view, HistoryQuery query, long nowMs)
     {
-        var (keys, first, second) = (query.Keys, query.From, query.To);
+        var keys = query.Keys;
+        var first = query.From;
+        var second = query.To;
         var request = HistoryToken.Identify($"diff {first.HasValue}", keys.Key, keys.RangeEnd);
         if (!query.Cursor.IsEmpty)
         {
@@ -42,7 +44,8 @@ internal static class DiffListing
     // Returns the key at which to continue, if any.
     private static byte[]? Fill(VersionSelection page, IEnumerable<KeptVersion> keys, HistoryQuery query)
     {
-        var (visits, last) = (0L, default(KeptVersion));
+        var visits = 0L;
+        var last = default(KeptVersion);
         foreach (var latest in keys)
         {
             var isOver = visits++ >= query.VisitsMax;

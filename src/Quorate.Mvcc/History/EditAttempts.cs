@@ -34,7 +34,9 @@ internal sealed class EditAttempts
                 : new(folder, KeyRange.PrefixEnd(folder.Span)));
         }
 
-        (Target, _digest, Conflict) = (target, digest, null);
+        Target = target;
+        _digest = digest;
+        Conflict = null;
         return new SpanSet(_unread);
     }
 }

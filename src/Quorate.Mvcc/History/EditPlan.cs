@@ -170,7 +170,8 @@ internal sealed class EditPlan
 
     private HistoryFault? UndoChange(KeptVersion change)
     {
-        var (key, latest) = (change.Key.ToArray(), _history.Latest(change.Key)!.Value);
+        var key = change.Key.ToArray();
+        var latest = _history.Latest(change.Key)!.Value;
         if (new VersionPair(Live(change), Live(latest)).IsUnchanged(out _))
         {
             return Change(new VersionPair(Live(latest), change.Before));

@@ -47,7 +47,8 @@ internal sealed class EditScope
 
     private static IEnumerable<(KeySpan Keys, long Floor, bool IsPurged)> SplitStore(StoreRoot root)
     {
-        var (floors, policies) = (root.Floors, root.Tables.Policies);
+        var floors = root.Floors;
+        var policies = root.Tables.Policies;
         var bounds = policies.BoundsOf(static _ => true);
 
         // Start at the lowest key instead of the empty one, because as a range end it would mean "no upper bound".
@@ -71,7 +72,8 @@ internal sealed class EditScope
 
         foreach (var (at, start) in starts.Index())
         {
-            var (floor, account) = (floors.Of(start), policies.NearestLimited(policies.Innermost(start)));
+            var floor = floors.Of(start);
+            var account = policies.NearestLimited(policies.Innermost(start));
             var isPurged = (floor > root.LastCompaction.Value && (account < 0 || floor > compacted[account]))
                 || RetentionPoliciesOf(policies, start).Any(policy => floor > lowest[policy]);
             yield return (new(start, at + 1 < starts.Count ? starts[at + 1] : KeyRange.FromKey), floor, isPurged);

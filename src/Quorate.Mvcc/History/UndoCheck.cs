@@ -9,7 +9,8 @@ internal static class UndoCheck
     /// <summary>Returns null if the undo can be done completely, and otherwise the reason to reject it.</summary>
     public static HistoryFault? Run(ReadView view, KeyEdit.Undo undo, EditScope scope)
     {
-        var (revision, floor) = (undo.Revision, scope.Floor);
+        var revision = undo.Revision;
+        var floor = scope.Floor;
         if (revision > view.Revision.Value)
         {
             return new(HistoryError.Future, revision);

@@ -57,7 +57,8 @@ internal readonly record struct VersionPair(KeptVersion? Before, KeptVersion? Af
     /// <summary>Makes a copy that outlives the view. It may wait for the disk.</summary>
     public KeyTransition Copy()
     {
-        var (before, after) = (Before?.Copy(HasValues), After?.Copy(HasValues));
+        var before = Before?.Copy(HasValues);
+        var after = After?.Copy(HasValues);
         after = after is { } source && NewKey is not null ? source with { Key = NewKey } : after;
         return new KeyTransition((after ?? before)?.Key ?? Key.ToArray(), before, after)
         {

@@ -43,7 +43,8 @@ internal sealed class VersionSelection
     public static VersionSelection OfEdit(List<VersionPair> pairs)
     {
         pairs.Sort(static (one, other) => one.Key.SequenceCompareTo(other.Key));
-        var (all, left) = (new VersionSelection(), (long)BytesMax);
+        var all = new VersionSelection();
+        var left = (long)BytesMax;
         foreach (var pair in pairs)
         {
             var fits = pair.ValueBytes <= left;

@@ -35,9 +35,12 @@ internal sealed class CheckpointLoader : IDisposable
             return false;
         }
 
-        var (file, info) = (_checkpoint.Files[_loaded.Count], _checkpoint.Root.Segments[_loaded.Count]);
-        var (table, offsets) = (_state!.Table, GC.AllocateUninitializedArray<int>(info.Rows));
-        var (firstRow, firstRevision) = (_loaded is [.., var last] ? last.LastRow + 1 : 1, 0L);
+        var file = _checkpoint.Files[_loaded.Count];
+        var info = _checkpoint.Root.Segments[_loaded.Count];
+        var table = _state!.Table;
+        var offsets = GC.AllocateUninitializedArray<int>(info.Rows);
+        var firstRow = _loaded is [.., var last] ? last.LastRow + 1 : 1;
+        var firstRevision = 0L;
         _index.Load(file, info);
         for (var ordinal = 0; ordinal < offsets.Length; ordinal++)
         {
@@ -58,7 +61,8 @@ internal sealed class CheckpointLoader : IDisposable
     /// <summary>Builds the key index and hands over the state machine, after the last step.</summary>
     public StateMachine Complete()
     {
-        var (state, root) = (_state!, _checkpoint.Root);
+        var state = _state!;
+        var root = _checkpoint.Root;
         StoreInvariant.Holds(_loaded.Count == root.Segments.Count, "all segments are loaded before the state is used");
         state.Table.Segments!.Restore([.. _loaded], root.Meta, root.Tables);
         _checkpoint.ReleaseOwnership();

@@ -122,7 +122,8 @@ public sealed record StateImport(
         MetaRow meta, ReplicatedTables tables, IEnumerable<KeyVersion> versions, Action<ReadOnlySpan<byte>> write)
     {
         using var next = StampList.Join(versions, Stamps ?? []).GetEnumerator();
-        var (encoder, buffer) = (new StateEncoder(meta, tables, WriteVersion), new ArrayBufferWriter<byte>());
+        var encoder = new StateEncoder(meta, tables, WriteVersion);
+        var buffer = new ArrayBufferWriter<byte>();
         while (encoder.WriteNext(buffer, StepBytes))
         {
             write(buffer.WrittenSpan);

@@ -15,7 +15,11 @@ public sealed unsafe class TailView : IDisposable
     private readonly ReadView _view;
     private readonly SpanSet _touched;
 
-    private TailView(ReadView view, SpanSet touched) => (_view, _touched) = (view, touched);
+    private TailView(ReadView view, SpanSet touched)
+    {
+        _view = view;
+        _touched = touched;
+    }
 
     /// <summary>The store's revision after the pending log entries.</summary>
     public Revision Revision => _copy.CurrentRevision;
@@ -102,7 +106,8 @@ public sealed unsafe class TailView : IDisposable
 
     private static SpanSet FindTouched(ReadView view, CommittedEntry[] tail)
     {
-        var (commands, leases) = (new List<Command>(), new List<long>());
+        var commands = new List<Command>();
+        var leases = new List<long>();
         foreach (var entry in tail)
         {
             if (entry.Kind == CommittedKind.Command && CommandCodec.TryRead(entry.Payload, out var command, out _))
@@ -160,7 +165,8 @@ public sealed unsafe class TailView : IDisposable
     // only each key's latest version. Tombstones are included, because conflict detection needs them.
     private bool TryCopy()
     {
-        var (reader, bytes) = (_view.UnrestrictedReader, 0L);
+        var reader = _view.UnrestrictedReader;
+        var bytes = 0L;
         var found = new List<(long Revision, uint Sub, nint Record)>();
         foreach (var range in _touched.Ranges)
         {

@@ -27,7 +27,8 @@ public readonly record struct Alarm(ulong MemberId, AlarmKind Kind)
     /// <summary>Decodes an alarm kind. Returns false if it is unknown.</summary>
     internal static bool TryReadKind(byte value, out AlarmKind kind, out bool clearsItself)
     {
-        (kind, clearsItself) = ((AlarmKind)(value & ~ClearsItselfFlag), (value & ClearsItselfFlag) != 0);
+        kind = (AlarmKind)(value & ~ClearsItselfFlag);
+        clearsItself = (value & ClearsItselfFlag) != 0;
         return kind is AlarmKind.NoSpace or AlarmKind.Corrupt;
     }
 }

@@ -14,8 +14,12 @@ public sealed class HashMarks
     private readonly ulong _hash;
     private readonly HashMarks? _older;
 
-    private HashMarks(ulong position, ulong hash, HashMarks? older) =>
-        (Newest, _hash, _older) = (position, hash, older);
+    private HashMarks(ulong position, ulong hash, HashMarks? older)
+    {
+        Newest = position;
+        _hash = hash;
+        _older = older;
+    }
 
     /// <summary>
     /// The position, such as a log index, at which the hash was last sampled; 0 if there is no sample.

@@ -19,6 +19,8 @@ internal sealed class LeaseChanges
     public void Clear()
     {
         Granted.Clear();
-        (Renewed, Revoked, Expired) = (0, 0, 0);
+        Renewed = 0;
+        Revoked = 0;
+        Expired = 0;
     }
 }

@@ -87,7 +87,8 @@ internal sealed class SpanSet
     // How many ranges begin at a key or before it.
     private int CountUpTo(ReadOnlySpan<byte> key)
     {
-        var (low, high) = (0, _ranges.Count);
+        var low = 0;
+        var high = _ranges.Count;
         while (low < high)
         {
             var middle = (low + high) >> 1;

@@ -16,7 +16,9 @@ internal sealed unsafe class ChangeReader : IDisposable
 
     private ChangeReader(ReadView view, long oldest, List<nint>? found)
     {
-        (_view, _oldest, _found) = (view, oldest, found);
+        _view = view;
+        _oldest = oldest;
+        _found = found;
         _values = new ValueReader(view.Root.Segments);
         _previousValues = new ValueReader(view.Root.Segments);
     }
@@ -90,7 +92,8 @@ internal sealed unsafe class ChangeReader : IDisposable
             return null;
         }
 
-        var (reader, found) = (view.Reader, new List<nint>());
+        var reader = view.Reader;
+        var found = new List<nint>();
         var (cursor, end) = reader.Seek(key, KeyRange.IsSingle(rangeEnd) ? (byte[])[.. key, 0] : rangeEnd);
         for (; !cursor.IsAt(end); cursor.MoveNext())
         {

@@ -39,7 +39,8 @@ internal sealed class ValueScrub(long first, long last)
 
             if (record->ModRevision > Next || record->SubRevision >= _nextSubRevision)
             {
-                (Next, _nextSubRevision) = (record->ModRevision, record->SubRevision + 1L);
+                Next = record->ModRevision;
+                _nextSubRevision = record->SubRevision + 1L;
                 read += Record.HeadBytes + (view.Root.Floors.Keeps(record) ? values.Read(record).Length : 0);
             }
         }

@@ -74,7 +74,8 @@ internal readonly record struct HistoryFloors(FloorRange[] Ranges, long Compact)
 
     private int IndexOf(ReadOnlySpan<byte> key)
     {
-        var (low, high) = (0, Ranges.Length - 1);
+        var low = 0;
+        var high = Ranges.Length - 1;
         while (low < high)
         {
             var middle = (low + high + 1) >> 1;

@@ -70,7 +70,8 @@ internal unsafe struct Record
     public Record(int keyLength, int valueLength)
     {
         StoreInvariant.Holds((uint)keyLength < EndFlag, "a key is shorter than 256 MiB");
-        (_keyLengthAndFlags, ValueLength) = ((uint)keyLength, valueLength);
+        _keyLengthAndFlags = (uint)keyLength;
+        ValueLength = valueLength;
     }
 
     /// <summary>The length of the key in bytes.</summary>

@@ -31,7 +31,8 @@ internal unsafe struct RecordScan(RecordSequence records)
     {
         // Find the last ChunkPart whose first record is older than the revision. The revision's records may begin in
         // that part and continue in the next.
-        var (low, high) = (0, records.Count);
+        var low = 0;
+        var high = records.Count;
         while (low < high)
         {
             var middle = (low + high) >> 1;

@@ -14,8 +14,10 @@ internal sealed unsafe class ReverseScan
     /// <summary>Starts at the last record before a position.</summary>
     public ReverseScan(RecordSequence records, long revision, uint subRevision)
     {
-        (_records, _end) = (records, (revision, subRevision));
-        var (low, high) = (0, records.Count);
+        _records = records;
+        _end = (revision, subRevision);
+        var low = 0;
+        var high = records.Count;
         while (low < high)
         {
             var middle = (low + high) >> 1;

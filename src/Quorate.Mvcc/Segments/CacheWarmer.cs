@@ -27,8 +27,10 @@ internal static class CacheWarmer
             return;
         }
 
-        var (offsets, ordinal) = (segment.Offsets, segment.OrdinalOf(row));
-        var (first, end) = (ordinal & -RowsMax, Math.Min((ordinal | (RowsMax - 1)) + 1, offsets.Length));
+        var offsets = segment.Offsets;
+        var ordinal = segment.OrdinalOf(row);
+        var first = ordinal & -RowsMax;
+        var end = Math.Min((ordinal | (RowsMax - 1)) + 1, offsets.Length);
         while (offsets[ordinal] - offsets[first] > WindowBytes)
         {
             first++;

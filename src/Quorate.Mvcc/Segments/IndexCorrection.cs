@@ -29,7 +29,9 @@ internal static class IndexCorrection
     // bits are damaged, flipping one can make the checksum match by chance.
     private static bool IsWellFormed(SegmentInfo info, ReadOnlySpan<byte> index)
     {
-        var (rows, valuesEnd, previous) = (0, (long)SegmentInfo.Magic.Length, (0L, 0u));
+        var rows = 0;
+        var valuesEnd = (long)SegmentInfo.Magic.Length;
+        var previous = (0L, 0u);
         while (SegmentRow.CanRead(index))
         {
             var row = SegmentRow.Read(index);
@@ -42,7 +44,9 @@ internal static class IndexCorrection
                 return false;
             }
 
-            (rows, valuesEnd, previous) = (rows + 1, valuesEnd + row.ValueLength, position);
+            rows = rows + 1;
+            valuesEnd = valuesEnd + row.ValueLength;
+            previous = position;
             index = index[row.Length..];
         }
 

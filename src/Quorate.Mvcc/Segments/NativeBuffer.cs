@@ -47,6 +47,7 @@ internal sealed unsafe class NativeBuffer<T> : IDisposable
     {
         NativeMemory.Free(_items);
         _items = null;
-        (_capacity, Length) = (0, 0);
+        _capacity = 0;
+        Length = 0;
     }
 }

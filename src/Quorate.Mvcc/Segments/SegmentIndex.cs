@@ -24,7 +24,8 @@ internal sealed class SegmentIndex : IDisposable
     /// <returns>How many bytes each step has read.</returns>
     public static IEnumerable<int> Verify(ISegmentFile file, SegmentInfo info, int stepBytes)
     {
-        var (piece, checksum) = (new byte[Math.Min(stepBytes, info.IndexBytes)], 0u);
+        var piece = new byte[Math.Min(stepBytes, info.IndexBytes)];
+        var checksum = 0u;
         for (long at = info.IndexOffset; at < info.FileBytes; at += piece.Length)
         {
             var read = file.Read(at, piece);
@@ -52,7 +53,9 @@ internal sealed class SegmentIndex : IDisposable
         }
 
         Require(file, info, checksum);
-        (_at, Ordinal, ValueOffset) = (0, 0, SegmentInfo.Magic.Length);
+        _at = 0;
+        Ordinal = 0;
+        ValueOffset = SegmentInfo.Magic.Length;
     }
 
     /// <summary>The next entry, valid until another index is loaded.</summary>
@@ -60,7 +63,9 @@ internal sealed class SegmentIndex : IDisposable
     public SegmentRow Next()
     {
         var row = SegmentRow.Read(_bytes.Span[_at..]);
-        (_at, Ordinal, ValueOffset) = (_at + row.Length, Ordinal + 1, ValueOffset + row.ValueLength);
+        _at = _at + row.Length;
+        Ordinal = Ordinal + 1;
+        ValueOffset = ValueOffset + row.ValueLength;
         return row;
     }
 

@@ -74,7 +74,8 @@ internal struct SegmentReader(int readAheadBytes) : IDisposable
             ArrayPool<byte>.Shared.Return(_buffer);
         }
 
-        (_buffer, _loaded) = (null, default);
+        _buffer = null;
+        _loaded = default;
     }
 
     private static string Escape(ReadOnlySpan<byte> key)

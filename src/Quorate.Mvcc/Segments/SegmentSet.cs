@@ -19,7 +19,8 @@ internal sealed record SegmentSet(
     /// <summary>The segment and offset of a value that is not in the tail.</summary>
     public (Segment Segment, int Offset) Locate(long row)
     {
-        var (low, high) = (0, Files.Length - 1);
+        var low = 0;
+        var high = Files.Length - 1;
         while (low < high)
         {
             var middle = (low + high + 1) >> 1;
@@ -40,7 +41,8 @@ internal sealed record SegmentSet(
     /// <summary>Reads a value that is still in memory (the tail), given its sequence number (row).</summary>
     public ReadOnlySpan<byte> ReadTail(long row, int length)
     {
-        var (low, high) = (0, Tail.Length - 1);
+        var low = 0;
+        var high = Tail.Length - 1;
         while (low < high)
         {
             var middle = (low + high + 1) >> 1;

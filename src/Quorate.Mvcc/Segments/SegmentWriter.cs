@@ -99,7 +99,8 @@ internal sealed class SegmentWriter(StateMachineOptions options, Action<Segment>
         file.Complete();
         _offsets.Clear();
         _rows.Clear();
-        (_file, _linked) = (null, default);
+        _file = null;
+        _linked = default;
         onSealed(segment);
     }
 

@@ -90,7 +90,9 @@ public sealed class StateMachineOptions
         IRecordStore store, long valueCacheBytes, long sharedCacheBytes = 0, Action<nint, nint>? prefault = null)
     {
         var copy = (StateMachineOptions)MemberwiseClone();
-        (copy.Store, copy.ValueCacheBytes, copy.SharedCacheBytes) = (store, valueCacheBytes, sharedCacheBytes);
+        copy.Store = store;
+        copy.ValueCacheBytes = valueCacheBytes;
+        copy.SharedCacheBytes = sharedCacheBytes;
         copy.Prefault = prefault;
         return copy;
     }

@@ -34,7 +34,8 @@ internal static class StampList
         IEnumerable<KeyVersion> versions, IEnumerable<SavedStamp> stamps)
     {
         using var next = stamps.GetEnumerator();
-        var (hasNext, saved) = (next.MoveNext(), default(SavedStamp));
+        var hasNext = next.MoveNext();
+        var saved = default(SavedStamp);
         foreach (var version in versions)
         {
             var revision = version.Kv.ModRevision.Value;

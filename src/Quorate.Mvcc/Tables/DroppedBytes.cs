@@ -14,11 +14,14 @@ internal sealed unsafe class DroppedBytes
 
     public DroppedBytes(KvReader reader, HistoryFloors from, HistoryFloors to)
     {
-        (_reader, _from, _to) = (reader, from, to);
+        _reader = reader;
+        _from = from;
+        _to = to;
         var starts = from.SplitAt(to.Ranges.Select(static range => range.Start));
         for (var at = 0; at < starts.Count; at++)
         {
-            var (low, high) = (from.Of(starts[at]), to.Of(starts[at]));
+            var low = from.Of(starts[at]);
+            var high = to.Of(starts[at]);
             StoreInvariant.Holds(low <= high, "a floor never falls");
             if (low < high)
             {
@@ -85,7 +88,8 @@ internal sealed unsafe class DroppedBytes
             var scan = RecordScan.From(records, first);
             for (var record = scan.Next(); record is not null && record->ModRevision <= last; record = scan.Next())
             {
-                var (from, to) = (_from.Of(Record.Key(record)), _to.Of(Record.Key(record)));
+                var from = _from.Of(Record.Key(record));
+                var to = _to.Of(Record.Key(record));
                 var previous = _reader.Previous(record, from);
                 Drop(record, record->IsTombstone ? Measure(record, from, to) : 0);
                 Drop(record, previous is not null && !previous->IsTombstone ? Measure(previous, from, to) : 0);

@@ -85,7 +85,9 @@ internal sealed class SegmentTable(RevisionLog log, StateMachineOptions options)
             .Where(segment => Array.BinarySearch(kept, segment.Info.Id) < 0)
             .Select(segment => ((IDisposable)segment.File, segment.BornIn, _batch)));
 
-        var (tail, end, flushed) = (Current.Tail, tailEnd.Row, 0);
+        var tail = Current.Tail;
+        var end = tailEnd.Row;
+        var flushed = 0;
         while (flushed < tail.Length && (flushed + 1 < tail.Length ? tail[flushed + 1].FirstRow : TailEnd.Row) <= end)
         {
             log.Retire(tail[flushed++].Chunk);

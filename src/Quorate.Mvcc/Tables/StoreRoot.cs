@@ -68,7 +68,8 @@ internal sealed record StoreRoot
             targets[key.Start] = key.Floor;
         }
 
-        var (old, highest) = (Floors, new Revision(targets.Values.Max()));
+        var old = Floors;
+        var highest = new Revision(targets.Values.Max());
         var ranges = old.SplitAt(keys.SelectMany(static key => (byte[][])[key.Start, [.. key.Start, 0]])).Select(
             start => targets.TryGetValue(start, out var floor) && floor > old.Of(start)
                 ? new FloorRange(start, floor, UnixMs: 0)

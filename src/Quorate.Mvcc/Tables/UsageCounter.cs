@@ -41,7 +41,9 @@ internal sealed unsafe class UsageCounter
     {
         var rows = prefixes.ToList();
         (_usage, _space) = ([.. rows.Select(static row => row.Usage)], [.. rows.Select(static row => row.Space)]);
-        (_policies, _frozen, _frozenSpace) = (policies, default, default);
+        _policies = policies;
+        _frozen = default;
+        _frozenSpace = default;
     }
 
     /// <summary>
@@ -61,7 +63,8 @@ internal sealed unsafe class UsageCounter
         {
             _usage[at] += change;
             _space[at] += growth;
-            (_frozen, _frozenSpace) = (change == default ? _frozen : default, default);
+            _frozen = change == default ? _frozen : default;
+            _frozenSpace = default;
         }
     }
 
@@ -97,7 +100,8 @@ internal sealed unsafe class UsageCounter
 
     private static (PrefixUsage Usage, PrefixSpace Space) Measure(byte[] prefix, KvReader keys, HistoryFloors floors)
     {
-        var (usage, space) = (default(PrefixUsage), default(PrefixSpace));
+        var usage = default(PrefixUsage);
+        var space = default(PrefixSpace);
         var (cursor, end) = keys.Seek(prefix, KeyRange.PrefixEnd(prefix));
         for (; !cursor.IsAt(end); cursor.MoveNext())
         {

@@ -249,7 +249,8 @@ internal sealed class LeaderPreference(
         {
             if (reached >= _goal)
             {
-                (_goal, _since) = (goal, now);
+                _goal = goal;
+                _since = now;
             }
 
             return now - _since;

@@ -209,7 +209,8 @@ internal sealed class Scrubber : IDisposable
     {
         while (true)
         {
-            var (begun, isDue) = (_clock.Now, _schedule.IsDueAfter(done));
+            var begun = _clock.Now;
+            var isDue = _schedule.IsDueAfter(done);
             foreach (var pause in isDue ? VerifyFiles() : VerifySegments(readsIndexes: false))
             {
                 yield return pause;

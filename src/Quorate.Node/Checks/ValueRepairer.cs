@@ -81,7 +81,8 @@ internal sealed class ValueRepairer(
         var (valuesMax, bytesMax) = ListPeers().Where(link.IsUp).All(link.AcceptsLargeRepairs)
             ? (ValueMessage.ValuesMax, ValueMessage.BytesMax)
             : (ValueMessage.SmallValuesMax, ValueMessage.SmallBytesMax);
-        var (batch, bytes) = (new List<DamagedValue>(), 0L);
+        var batch = new List<DamagedValue>();
+        var bytes = 0L;
         foreach (var value in values)
         {
             bytes += value.Id.Length;
@@ -112,7 +113,9 @@ internal sealed class ValueRepairer(
         var conditions = (segments.DamageChanges, ListPeers().Count(link.IsUp), state.IsStuck, state.Root.Floors);
         if (conditions != _conditions)
         {
-            (_conditions, _retries, _retryTick) = (conditions, 0, 0);
+            _conditions = conditions;
+            _retries = 0;
+            _retryTick = 0;
         }
 
         return context.Clock.Now >= _retryTick;
@@ -257,7 +260,8 @@ internal sealed class ValueRepairer(
         var searches = Array.FindAll(all, static search => search.Value.IsMissing);
         var ids = Array.ConvertAll(searches, static search => search.Value.Id);
         var timeout = (1L + (ids.Sum(static id => id.Length) / BytesPerTimeout)) * context.Options.ElectionTicks;
-        var (deadline, latest) = (context.Clock.Now + timeout, context.Clock.Now + (ExtensionMax * timeout));
+        var deadline = context.Clock.Now + timeout;
+        var latest = context.Clock.Now + (ExtensionMax * timeout);
         var isSent = ids.Length > 0 && exchange.Request(peer, ids);
         while (isSent && exchange.Response is null && context.Clock.Now < deadline && link.IsUp(peer))
         {
@@ -282,7 +286,8 @@ internal sealed class ValueRepairer(
 
     private void GiveUp(SegmentFaults file, Search search)
     {
-        var (value, result) = (search.Value, search.MayExist ? RepairState.Unavailable : RepairState.Lost);
+        var value = search.Value;
+        var result = search.MayExist ? RepairState.Unavailable : RepairState.Lost;
 
         // Do not log the failed repair if a peer has compacted the value. This member is about to apply the same
         // compaction, and will then no longer need the value.

@@ -21,5 +21,9 @@ internal sealed class BackOff(int firstTicks, int doublingsMax = 5)
     public void Skip() => _ticksLeft = 0;
 
     /// <summary>Resets the backoff.</summary>
-    public void Succeeded() => (_failures, _ticksLeft) = (0, 0);
+    public void Succeeded()
+    {
+        _failures = 0;
+        _ticksLeft = 0;
+    }
 }

@@ -39,7 +39,8 @@ internal sealed class EntryAges
     {
         lock (_gate)
         {
-            var (low, high) = (0, _samples.Count);
+            var low = 0;
+            var high = _samples.Count;
             while (low < high)
             {
                 var middle = (low + high) >> 1;

@@ -246,7 +246,8 @@ internal sealed class Inbox(InboxBounds bounds, ICompletionDispatcher? dispatche
             turn.Ticks = Math.Min(_ticks, turn.TicksMax);
             _ticks -= turn.Ticks;
             turn.Ticks += _idleTicks;
-            (turn.IdleTicks, _idleTicks) = (_idleTicks, 0);
+            turn.IdleTicks = _idleTicks;
+            _idleTicks = 0;
 
             Move(_inputs, turn.Inputs, int.MaxValue);
             TakeFrames(_frames, _frameBytes, turn.Frames);
@@ -406,7 +407,8 @@ internal sealed class InboxTurn(int ticksMax)
 
     public void Clear()
     {
-        (Ticks, IdleTicks) = (0, 0);
+        Ticks = 0;
+        IdleTicks = 0;
         Inputs.Clear();
         Frames.Clear();
         Forwards.Clear();

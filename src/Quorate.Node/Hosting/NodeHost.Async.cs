@@ -301,7 +301,8 @@ public sealed partial class NodeHost
         CancellationTokenSource ended;
         lock (_gate)
         {
-            (ended, _ends) = (_ends, new CancellationTokenSource());
+            ended = _ends;
+            _ends = new CancellationTokenSource();
         }
 
         // Cancel asynchronously. Otherwise the waiting callers would resume inline on this thread, in the middle of the

@@ -156,7 +156,8 @@ public sealed partial class NodeHost : IHostedMember, IDisposable
         lock (_gate)
         {
             _isStopping = true;
-            (untaken, _pending) = (_pending, null);
+            untaken = _pending;
+            _pending = null;
         }
 
         untaken?.Asker?.Completed(IsStopping);

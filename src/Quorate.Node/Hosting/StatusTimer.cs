@@ -22,7 +22,10 @@ internal sealed class StatusTimer : IDisposable
     public StatusTimer(
         IHostedMember member, TimeProvider time, TimeSpan interval, Func<bool> isNeeded, Action callback)
     {
-        (_time, _interval, _isNeeded, _callback) = (time, interval, isNeeded, callback);
+        _time = time;
+        _interval = interval;
+        _isNeeded = isNeeded;
+        _callback = callback;
         _firedAt = time.GetTimestamp();
         _timer = time.CreateTimer(_ => Fire(), state: null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
         if (!member.TryObserveStatus(ArmIfNeeded))

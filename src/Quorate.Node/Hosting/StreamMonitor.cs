@@ -161,7 +161,9 @@ internal sealed class StreamMonitor
 
             if (_source.IsCancellationRequested && (fault is null || need == StreamNeeds.EventualLeader))
             {
-                (_source, _signal, _failedChecks) = (new CancellationTokenSource(), null, 0);
+                _source = new CancellationTokenSource();
+                _signal = null;
+                _failedChecks = 0;
             }
         }
     }

@@ -19,7 +19,10 @@ internal sealed class GroupLeases
     /// <summary>Starts the clock that measures the ages of leases.</summary>
     public GroupLeases(GroupContext context, CoreView core, StatusPublisher status, StateInUse store, MemberTime time)
     {
-        (_context, _core, _status, _store) = (context, core, status, store);
+        _context = context;
+        _core = core;
+        _status = status;
+        _store = store;
         _clock = new LeaseClock(time, context.Options);
         _expirer = new LeaseExpirer(_clock);
         _checkpointer = new LeaseCheckpointer(_clock, time);

@@ -30,7 +30,8 @@ internal sealed class LeaseCheckpointer(LeaseClock clock, MemberTime time) : IPr
     /// <param name="state">The state of a leader that has applied an entry of its own term.</param>
     public byte[]? Next(StoreRoot state)
     {
-        var (leases, checkpoints) = (state.Tables.Leases, state.Tables.LeaseCheckpoints);
+        var leases = state.Tables.Leases;
+        var checkpoints = state.Tables.LeaseCheckpoints;
         if (_term != state.Applied.Term)
         {
             // The time written to the log is this member's lease clock plus an offset. In a new term, choose the offset

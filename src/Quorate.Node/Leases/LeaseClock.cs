@@ -61,7 +61,8 @@ internal sealed class LeaseClock(MemberTime time, MemberOptions options)
         _outageMs += passedMs - countedMs;
         if (IsRunning && raft.Role != RaftRole.Leader)
         {
-            (_outageMs, _knowsOutage) = (0, true);
+            _outageMs = 0;
+            _knowsOutage = true;
         }
 
         Volatile.Write(ref _nowMs, _nowMs + countedMs);
@@ -77,7 +78,8 @@ internal sealed class LeaseClock(MemberTime time, MemberOptions options)
         // Monotonic time does not survive a restart, so use the wall clock for the time that all members were down.
         var downMs = _knowsOutage || checkpoints.Index == 0 ? 0 : time.WallMs - checkpoints.WallMs;
         var outageMs = Math.Max(_outageMs, downMs);
-        (_outageMs, _knowsOutage) = (0, true);
+        _outageMs = 0;
+        _knowsOutage = true;
         return outageMs;
     }
 

@@ -78,7 +78,8 @@ internal sealed class LeaseExpirer(LeaseClock clock) : IProposalWaiter
         var isNewTerm = Interlocked.Exchange(ref _term, term) != term;
         var granted = _granted.Count;
         var state = store.Root;
-        var (leases, checkpoints) = (state.Tables.Leases, state.Tables.LeaseCheckpoints);
+        var leases = state.Tables.Leases;
+        var checkpoints = state.Tables.LeaseCheckpoints;
 
         // Rebuild the expiry queue in a new term, after a cluster outage, or when most queued leases have been revoked.
         // A revoked lease would otherwise stay queued until its expiry time.
@@ -107,7 +108,11 @@ internal sealed class LeaseExpirer(LeaseClock clock) : IProposalWaiter
     /// <inheritdoc/>
     public void Completed(in ProposeOutcome outcome) => Interlocked.Decrement(ref _inFlight);
 
-    private void BeginScan(LeaseTable leases, long outageMs) => (_queue, _scan) = (new(), (leases, 0, outageMs));
+    private void BeginScan(LeaseTable leases, long outageMs)
+    {
+        _queue = new();
+        _scan = (leases, 0, outageMs);
+    }
 
     // Adds the next batch of leases to the expiry queue that is being rebuilt. If the cluster was unavailable for a
     // lease's whole TTL, that TTL starts over, because the holder may need that long to reconnect.
@@ -135,7 +140,8 @@ internal sealed class LeaseExpirer(LeaseClock clock) : IProposalWaiter
 
     private void ExpireDue(LeaseTable leases, LeaseCheckpoints checkpoints, long stampMs, List<byte[]> commands)
     {
-        var (nowMs, commandsMax) = (clock.NowMs, InFlightMax - Volatile.Read(ref _inFlight));
+        var nowMs = clock.NowMs;
+        var commandsMax = InFlightMax - Volatile.Read(ref _inFlight);
         for (var left = LeasesPerTick;
              left > 0 && commands.Count < commandsMax && _queue.TryPeek(out var id, out var dueMs) && dueMs <= nowMs;
              left--)

@@ -215,8 +215,12 @@ internal sealed class GroupLogger(ILogger logger, NodeMetrics metrics, IReadOnly
         _ => $"No heartbeat from leader \"{_lastLeader}\" within the election timeout",
     };
 
-    private void RememberLogged(ConfigEntry entry, string members, Roster roster) =>
-        (_reportedConfig, _reportedMembers, _reportedRoster) = (entry.Index, members, roster);
+    private void RememberLogged(ConfigEntry entry, string members, Roster roster)
+    {
+        _reportedConfig = entry.Index;
+        _reportedMembers = members;
+        _reportedRoster = roster;
+    }
 
     private static string Describe(ClusterConfig config) => string.Join(", ", Roster.Of(config).Members
         .OrderBy(static member => member.Name, StringComparer.Ordinal)

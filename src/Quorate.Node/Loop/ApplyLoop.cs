@@ -304,7 +304,8 @@ internal sealed class ApplyLoop : IApplySink, IDisposable
 
         Resize(records.Count);
         Decode(batch.Range, records);
-        var (floorsBefore, range) = (_state.Root.Floors, batch.Range);
+        var floorsBefore = _state.Root.Floors;
+        var range = batch.Range;
         try
         {
             _state.Machine.Apply(_entries.AsSpan(0, records.Count), this, defersReads: true);

@@ -19,7 +19,8 @@ internal sealed partial class NodeLoop
     {
         if (_turn.Ticks > 0)
         {
-            (_isActive, _hasHeartbeat) = (false, false);
+            _isActive = false;
+            _hasHeartbeat = false;
         }
 
         _isActive = _isActive || _turn.Persisted > _persisted || _turn.Applied > _applied

@@ -122,7 +122,8 @@ internal sealed partial class NodeLoop
     // gets damaged. A member with peers does not need to, because it can get a snapshot from the leader.
     private void OnSnapshotTaken(NodeInput.SnapshotTaken taken)
     {
-        var (options, last) = (_context.Options, taken.Metadata.Last.Index);
+        var options = _context.Options;
+        var last = taken.Metadata.Last.Index;
         if (taken.Pressure != DiskPressure.None && last > _core.Status().Applied)
         {
             // This snapshot came from a leader and has only just been installed, so there is no earlier log to trim.
@@ -168,7 +169,8 @@ internal sealed partial class NodeLoop
     // Returns the index to trim up to, keeping a limited number and size of entries for slow followers.
     private LogIndex TrimIndexKeeping(LogIndex last, long entriesMax, long bytesMax)
     {
-        var (upTo, bytes) = (last, 0L);
+        var upTo = last;
+        var bytes = 0L;
         while (upTo >= _core.First && last - upTo < entriesMax)
         {
             bytes += _core.HeaderAt(upTo).Length;

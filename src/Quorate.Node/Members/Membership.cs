@@ -200,7 +200,8 @@ internal sealed class Membership
     /// </summary>
     public void Withdraw(bool isCorrupt)
     {
-        (_isWithdrawn, _isCorrupt) = (true, _isCorrupt || isCorrupt);
+        _isWithdrawn = true;
+        _isCorrupt = _isCorrupt || isCorrupt;
         _queue.RejectAll(ChangeRefusal.NoLeader, WithdrawnMessage);
         _transfers.Stop();
     }
@@ -357,7 +358,8 @@ internal sealed class Membership
             _context.Facts.Committed(committed);
         }
 
-        (_followed, _followedCommitted) = (config, committed);
+        _followed = config;
+        _followedCommitted = committed;
         var roster = Roster.Of(config.Config);
         _membership.Roster = roster;
         _context.Facts.Members = roster.Members;

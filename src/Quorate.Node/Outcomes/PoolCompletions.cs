@@ -74,7 +74,8 @@ public sealed class PoolCompletions(int itemsMax) : ICompletionDispatcher
         public void Execute()
         {
             using var burst = completions[from].IsBrief ? Burst.Begin() : default;
-            var (since, stride) = (Stopwatch.GetTimestamp(), completions[from].IsBrief ? BriefPerClockRead : 1);
+            var since = Stopwatch.GetTimestamp();
+            var stride = completions[from].IsBrief ? BriefPerClockRead : 1;
             do
             {
                 completions[from++].Tell();

@@ -85,7 +85,8 @@ internal sealed class ClusterClock(NodeId self, TimeProvider? time, ILogger logg
         lock (_gate)
         {
             var now = MonotonicMs;
-            var (latest, at) = (report.WallMs - now, _peers.FindIndex(peer => peer.Id == from));
+            var latest = report.WallMs - now;
+            var at = _peers.FindIndex(peer => peer.Id == from);
             if (at < 0)
             {
                 _peers.Add(new PeerClock(from, latest, latest, _ticks));
@@ -116,7 +117,9 @@ internal sealed class ClusterClock(NodeId self, TimeProvider? time, ILogger logg
         double skewMs;
         lock (_gate)
         {
-            (_config, _lastStampMs, _ticks) = (config, lastStampMs, _ticks + ticks);
+            _config = config;
+            _lastStampMs = lastStampMs;
+            _ticks = _ticks + ticks;
             for (var i = _peers.Count - 1; i >= 0; i--)
             {
                 if (_ticks - _peers[i].Tick > ReportTicks)
@@ -203,7 +206,8 @@ internal sealed class ClusterClock(NodeId self, TimeProvider? time, ILogger logg
     // It does not average them, because one wrong clock would make the average wrong.
     private double ComputeMedian()
     {
-        var (early, late) = (_votes[(_votes.Count - 1) / 2], _votes[_votes.Count / 2]);
+        var early = _votes[(_votes.Count - 1) / 2];
+        var late = _votes[_votes.Count / 2];
         var known = _established ?? _lastStampMs - MonotonicMs;
         return known - early <= late - known ? early : late;
     }
@@ -217,7 +221,8 @@ internal sealed class ClusterClock(NodeId self, TimeProvider? time, ILogger logg
             return;
         }
 
-        (_isSkewed, _changedTicks) = (isSkewed, 0);
+        _isSkewed = isSkewed;
+        _changedTicks = 0;
         if (isSkewed)
         {
             logger.ClockSkewed((long)Math.Round(Math.Abs(skewMs) / 1000), skewMs > 0 ? "ahead of" : "behind");

@@ -30,7 +30,8 @@ public readonly record struct FrameRefusal(byte Kind, GroupId Group, FrameRefuse
     {
         var reader = new PeerReader(body);
         reader.Bytes(PeerFrame.BodyHeadBytes);
-        var (kind, why) = (reader.U8(), reader.U8());
+        var kind = reader.U8();
+        var why = reader.U8();
         rejection = new FrameRefusal(kind, new GroupId(reader.U32()), (FrameRefused)why);
         return !reader.Failed;
     }

@@ -100,7 +100,9 @@ public static partial class PeerCodec
 
     private static Candidacy ReadCandidacy(ref PeerReader reader)
     {
-        var (priority, isReady, isYielding) = (int.CreateSaturating(reader.U32()), reader.Bool(), reader.Bool());
+        var priority = int.CreateSaturating(reader.U32());
+        var isReady = reader.Bool();
+        var isYielding = reader.Bool();
         var connected = new NodeId[reader.U8()];
         for (var i = 0; i < connected.Length; i++)
         {
@@ -125,7 +127,8 @@ public static partial class PeerCodec
 
     private static StallReport ReadStalls(ref PeerReader reader)
     {
-        var (blocksQuorum, members) = (reader.Bool(), new StalledMember[reader.U8()]);
+        var blocksQuorum = reader.Bool();
+        var members = new StalledMember[reader.U8()];
         for (var i = 0; i < members.Length; i++)
         {
             members[i] = new StalledMember(new NodeId(reader.U64()), (StallCause)reader.U8());

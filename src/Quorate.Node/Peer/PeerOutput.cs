@@ -202,7 +202,8 @@ internal sealed class PeerOutput(int turnBytesMax, PeerFigures metrics)
             {
                 metrics.OutboundDropped(_frames);
                 _buffer.Clear();
-                (_frames, Session) = (0, session);
+                _frames = 0;
+                Session = session;
             }
         }
 

@@ -81,7 +81,9 @@ internal sealed class RejectionHistory
         }
 
         var unreported = _garbageUnreported;
-        (_garbageTicks, _garbageLines, _garbageUnreported) = (0, 0, 0);
+        _garbageTicks = 0;
+        _garbageLines = 0;
+        _garbageUnreported = 0;
         return unreported;
     }
 }

@@ -149,7 +149,8 @@ public sealed class RecoveryPlan
     // member's original directory was wiped, and this one lacks its data.
     private bool HasOtherDirectoryId(DirectorySurvey survey)
     {
-        var (member, directory) = (survey.Identity.Member, survey.Identity.Directory);
+        var member = survey.Identity.Member;
+        var directory = survey.Identity.Directory;
         return (Own.Roster.Find(member) is { } known && known.Directory != UInt128.Zero && known.Directory != directory)
             || _all.Any(other => other.Peers.Any(note => note.Member == member && note.Directory != directory));
     }
@@ -159,7 +160,8 @@ public sealed class RecoveryPlan
     // every committed entry.
     private string? FindDistrust(DirectorySurvey survey)
     {
-        var (path, name) = (survey.Path, survey.Identity.Name);
+        var path = survey.Path;
+        var name = survey.Identity.Name;
         if (HasOtherDirectoryId(survey))
         {
             return $"{path} is not the data directory that the cluster recorded for \"{name}\" and may have been wiped";

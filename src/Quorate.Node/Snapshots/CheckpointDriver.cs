@@ -112,7 +112,8 @@ internal sealed class CheckpointDriver(
     public void BeginIfDue(bool isWanted = false)
     {
         var machine = state.Machine;
-        var (applied, unflushed) = (new LogIndex(machine.Applied.Index), machine.Stats.UnflushedBytes);
+        var applied = new LogIndex(machine.Applied.Index);
+        var unflushed = machine.Stats.UnflushedBytes;
         _mostMemorySinceTrim = Math.Max(_mostMemorySinceTrim, machine.Stats.NativeBytes);
         _isOverLimit = unflushed >= (state.IsMemoryLow ? 1L : ThrottleSegments) * machine.Options.SegmentBytes;
         var isDue = isWanted || _isOverLimit || linker.IsCheckpointDue(machine) || IsReclaimDue(machine)

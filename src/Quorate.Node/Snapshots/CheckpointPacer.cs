@@ -45,7 +45,12 @@ internal sealed class CheckpointPacer(MemberOptions options, int segmentBytes)
         && _arrived * WrittenPerArrived <= _written;
 
     /// <summary>Starts pacing a checkpoint, given the size of the values that are still in memory.</summary>
-    public void Begin(long unflushedBytes) => (_unflushed, _arrived, _written) = (unflushedBytes, 0, 0);
+    public void Begin(long unflushedBytes)
+    {
+        _unflushed = unflushedBytes;
+        _arrived = 0;
+        _written = 0;
+    }
 
     /// <summary>Notes how many bytes of values are waiting in memory.</summary>
     public void Observe(long unflushedBytes)

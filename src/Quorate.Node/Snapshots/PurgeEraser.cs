@@ -83,7 +83,9 @@ internal sealed class PurgeEraser(CheckpointStore store, StateInUse state, Wal w
                 && store.Segments.ListFiles().Except(segments).All(id => id >= _firstCleanId))
             {
                 ErasedPurges.Save(store.Snapshots, _erasing);
-                (_erased, _erasing, _clean) = (_erasing, 0, null);
+                _erased = _erasing;
+                _erasing = 0;
+                _clean = null;
                 if (_erased == state.Root.Tables.Floors.Purges)
                 {
                     logger.PurgedHistoryErased();

@@ -32,5 +32,9 @@ internal sealed class SnapshotSchedule(MemberOptions options, LogIndex last)
     }
 
     /// <summary>Records that a snapshot ending at this index was started or received.</summary>
-    public void Begun(LogIndex end) => (_last, _logBytes) = (end, 0);
+    public void Begun(LogIndex end)
+    {
+        _last = end;
+        _logBytes = 0;
+    }
 }

@@ -81,7 +81,8 @@ internal sealed class SnapshotSource(StoredState stored, int stepBytes) : IBuffe
             }
 
             kept.CopyTo(_window);
-            (_start, _count) = (_start + dropped, kept.Length);
+            _start = _start + dropped;
+            _count = kept.Length;
         }
 
         return _window.AsMemory(_count);

@@ -134,8 +134,13 @@ internal sealed class DiskSpace(
     public void OnCheckpointBegun() => _isCheckpointing = true;
 
     /// <summary>Called when a checkpoint succeeds, or fails for a reason other than a full disk.</summary>
-    public void OnCheckpointEnded() =>
-        (_isCheckpointing, _isExhausted, _measured, _resizeTick) = (false, false, null, 0);
+    public void OnCheckpointEnded()
+    {
+        _isCheckpointing = false;
+        _isExhausted = false;
+        _measured = null;
+        _resizeTick = 0;
+    }
 
     /// <summary>
     /// Called when a checkpoint runs out of disk space. Tries to free the space that the placeholder (ballast) file

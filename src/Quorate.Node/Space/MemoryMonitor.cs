@@ -68,7 +68,9 @@ internal sealed class MemoryMonitor(MemberOptions options, long? limitBytes, ILo
             return;
         }
 
-        var (usual, wasHigh, wasShort) = (ComputeUsualAlarmBytes(limit), _isHigh, IsShort);
+        var usual = ComputeUsualAlarmBytes(limit);
+        var wasHigh = _isHigh;
+        var wasShort = IsShort;
         _usedBytes = store.NativeBytes + tableBytes
             + (options.InMemory ? store.SegmentBytes : -EstimateFlushableBytes(store));
         _extendedBytes = ComputeExtendedBytes(
@@ -115,7 +117,8 @@ internal sealed class MemoryMonitor(MemberOptions options, long? limitBytes, ILo
     // estimate assumes that values make up the same share of the unflushed bytes as of the whole store.
     private static long EstimateFlushableBytes(StateMachineStats store)
     {
-        var (unflushed, rest) = (store.UnflushedBytes, store.NativeBytes - store.UnflushedBytes);
+        var unflushed = store.UnflushedBytes;
+        var rest = store.NativeBytes - store.UnflushedBytes;
         var valueShare = 1 - Math.Clamp((double)rest / Math.Max(1, Math.Max(store.KeptBytes, unflushed)), 0, 1);
         return Math.Min(store.NativeBytes, (long)(valueShare * Math.Min(unflushed, BurstBytesMax)));
     }

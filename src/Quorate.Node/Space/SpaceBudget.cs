@@ -28,7 +28,8 @@ internal sealed class SpaceBudget(StoreRoot root, SpaceLimits limits)
     // The free memory is converted as if later values had the size of the present ones.
     private long MaxStoredBytesOf(int account)
     {
-        var (stored, inMemory) = (root.Space[account].Stored, Memory.HeldBy(account));
+        var stored = root.Space[account].Stored;
+        var inMemory = Memory.HeldBy(account);
         var byMemory = inMemory > 0 ? (double)Memory.FreeBytesOf(account) * stored / inMemory : double.MaxValue;
         var free = long.CreateSaturating(Math.Min(Storage.FreeBytesOf(account), byMemory));
         return Storage.Capacity == long.MaxValue ? 0 : stored + Math.Max(0, free);

@@ -26,7 +26,9 @@ internal sealed class SpaceExecutor(GroupContext context, ILogger logger)
     public List<SpaceAction> Run(List<SpaceAction> actions, ReadView view, Queue<ProposalRequest> proposals)
     {
         // A prefix that keeps waiting for history to expire must not flood the log.
-        var (now, isCompacting, isAlarming) = (context.Clock.Now, IsCompacting, _alarms.Any);
+        var now = context.Clock.Now;
+        var isCompacting = IsCompacting;
+        var isAlarming = _alarms.Any;
         var delaysPrefixes = now < _prefixTick;
         actions.RemoveAll(action => action is not SpaceAction.Compact compact
             ? isAlarming

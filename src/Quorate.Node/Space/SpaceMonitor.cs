@@ -91,7 +91,9 @@ internal sealed class SpaceMonitor(
 
     public void Tick()
     {
-        var (now, root, count) = (context.Clock.Now, state.Root, state.Machine.Work.RevokedClaims);
+        var now = context.Clock.Now;
+        var root = state.Root;
+        var count = state.Machine.Work.RevokedClaims;
         _revoked = (count, count > _revoked.Count ? now + context.Options.ElectionTicks : _revoked.UntilTick);
         _delaysClaims = now < _revoked.UntilTick;
         if (core.Leader == NodeId.None)

@@ -34,7 +34,8 @@ internal sealed class CatchUpTracker(StateInUse state, RaftStatus atStartup, Ent
     /// </summary>
     public static EntryId FindLastAuthChange(GroupLog log, LogIndex applied)
     {
-        var (found, records) = (EntryId.Zero, new List<ReadOnlyMemory<byte>>());
+        var found = EntryId.Zero;
+        var records = new List<ReadOnlyMemory<byte>>();
         var last = log.Recovered.Entries is [.., var newest] ? newest.Id : EntryId.Zero;
         for (var next = LogIndex.Max(applied, log.Recovered.CommitHint).Next; next <= last.Index; next += records.Count)
         {

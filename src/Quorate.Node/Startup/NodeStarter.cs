@@ -257,7 +257,8 @@ internal static class NodeStarter
 
     private static void LogIgnoredList(MemberOptions options, MemberSeams seams, Recovered recovered)
     {
-        var (path, identity) = (recovered.Directory.Path, recovered.Directory.Identity);
+        var path = recovered.Directory.Path;
+        var identity = recovered.Directory.Identity;
         if (options.InitialCluster.Count < 2 || options.StartsUnconfigured || identity.IsUnconfigured)
         {
             return;

@@ -44,7 +44,8 @@ internal sealed partial class SegmentFile
     /// <inheritdoc/>
     public byte[] Recover(int offset, in SegmentRow row)
     {
-        var (name, error) = (SegmentReader.Describe(row), FindReadError(offset, offset + row.ValueLength));
+        var name = SegmentReader.Describe(row);
+        var error = FindReadError(offset, offset + row.ValueLength);
         var what = error is null ? $"checksum mismatch in {name}" : $"{name} cannot be read ({error.Message})";
         var (source, at, _) = Locate(offset, row.ValueLength);
         what += Link is null ? "" : $" (stored at offset {at} of {Path.GetFileName(source.Path)})";
@@ -81,7 +82,8 @@ internal sealed partial class SegmentFile
     /// <inheritdoc/>
     public Exception IndexDamaged(long offset, string what)
     {
-        var (faults, bad) = (EnsureFaults(), _badBlock);
+        var faults = EnsureFaults();
+        var bad = _badBlock;
         var error = FindReadError(offset, long.MaxValue);
         if (error is not null)
         {

@@ -57,7 +57,8 @@ internal sealed partial class SegmentFile(SegmentStore store, ulong id, IFile fi
             {
                 var piece = Locate(offset + done, target.Length - done);
                 var read = piece.File.Read(piece.Offset, target.Slice(done, piece.Length));
-                (done, isShort) = (done + read, read < piece.Length);
+                done = done + read;
+                isShort = read < piece.Length;
             }
 
             return done;

@@ -23,7 +23,8 @@ internal sealed class ValueLinker(CheckpointStore store, Wal wal, LogStore log, 
     /// </summary>
     public bool IsCheckpointDue(StateMachine machine)
     {
-        var (unflushed, usual) = (machine.Stats.UnflushedBytes, (long)machine.Options.SegmentBytes);
+        var unflushed = machine.Stats.UnflushedBytes;
+        var usual = (long)machine.Options.SegmentBytes;
         if (!IsMostOf(machine.Table.Segments?.Logged.Bytes ?? 0, Math.Max(unflushed, usual)) || !CanLink)
         {
             return unflushed >= usual;

@@ -20,7 +20,11 @@ public readonly ref struct Burst : IDisposable
     // The work deferred during this burst; null if the burst is nested in another one.
     private readonly Deferred? _own;
 
-    private Burst(Deferred own) => (_own, own.IsOpen) = (own, true);
+    private Burst(Deferred own)
+    {
+        _own = own;
+        own.IsOpen = true;
+    }
 
     /// <summary>Whether this thread is in a burst.</summary>
     public static bool IsOpen => _ofThread is { IsOpen: true };

@@ -135,7 +135,8 @@ internal sealed class EntryRecords
     /// </summary>
     public CommittedEntry[]? CopyTail(LogIndex after, LogIndex upTo)
     {
-        var (tail, bytes) = (new List<CommittedEntry>(), 0L);
+        var tail = new List<CommittedEntry>();
+        var bytes = 0L;
         for (var index = after.Next; index <= LogIndex.Min(upTo, _core.Last.Index); index = index.Next)
         {
             if (index < _core.First)

@@ -113,7 +113,8 @@ internal sealed class LogWriter : ILogDiskListener, IDisposable
         lock (Gate)
         {
             _wal.Stalled(full);
-            (_stalled, _stalledTicks) = (write, 0);
+            _stalled = write;
+            _stalledTicks = 0;
         }
     }
 
@@ -201,7 +202,8 @@ internal sealed class LogWriter : ILogDiskListener, IDisposable
 
     private void Submit(DiskWrite write)
     {
-        (_submittedBytes, _writing) = (write.Bytes, true);
+        _submittedBytes = write.Bytes;
+        _writing = true;
         if (write.BeginsSegment)
         {
             SegmentWanted?.Invoke();

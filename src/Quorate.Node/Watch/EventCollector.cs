@@ -37,7 +37,11 @@ internal sealed class EventCollector(int bytesMax)
     /// <returns>The first revision that was not read.</returns>
     public long Collect(ChangeReader changes, long last, WatcherIndex watchers, List<Watcher> recipients)
     {
-        var (revision, records, bytes, deliveries, cold) = (0L, 0, 0L, 0L, 0);
+        var revision = 0L;
+        var records = 0;
+        var bytes = 0L;
+        var deliveries = 0L;
+        var cold = 0;
         while (changes.MoveNext() && changes.Revision <= last)
         {
             // Once a limit is reached, stop before the next revision.
@@ -85,8 +89,11 @@ internal sealed class EventCollector(int bytesMax)
     /// <returns>The first revision that was not read.</returns>
     public long Collect(ChangeReader changes, long last, Watcher watcher, ref int budget)
     {
-        var (query, revision, complete) = (watcher.Query, 0L, 0);
-        var (allowance, start) = (Math.Max(WorkMax / 64, 1), budget);
+        var query = watcher.Query;
+        var revision = 0L;
+        var complete = 0;
+        var allowance = Math.Max(WorkMax / 64, 1);
+        var start = budget;
         while (changes.MoveNext() && changes.Revision <= last && !watcher.HasOverflowed)
         {
             if (changes.Revision != revision)
@@ -97,7 +104,8 @@ internal sealed class EventCollector(int bytesMax)
                     return changes.Revision;
                 }
 
-                (revision, complete) = (changes.Revision, watcher.Found?.Count ?? 0);
+                revision = changes.Revision;
+                complete = watcher.Found?.Count ?? 0;
             }
 
             budget--;

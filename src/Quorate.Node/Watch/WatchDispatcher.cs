@@ -391,12 +391,15 @@ internal sealed class WatchDispatcher(int batchBytesMax, Action<Watcher> remove,
     // Finds where the next batch of events ends. A revision is never split between batches.
     private int FindBatchEnd(Watcher watcher, List<WatchEvent> events, int start)
     {
-        var (bytes, revisions, revisionStart) = (0L, 0, start);
+        var bytes = 0L;
+        var revisions = 0;
+        var revisionStart = start;
         for (var at = start; at < events.Count; at++)
         {
             if (at == start || events[at].Kv.ModRevision != events[at - 1].Kv.ModRevision)
             {
-                (revisionStart, revisions) = (at, revisions + 1);
+                revisionStart = at;
+                revisions = revisions + 1;
             }
 
             bytes += events[at].SizeFor(watcher);

@@ -21,7 +21,8 @@ public sealed class WatchEvent
     /// </summary>
     internal WatchEvent(ChangeReader change, bool withBefore)
     {
-        var (version, copy) = (change.Version, change.Version.TryCopy());
+        var version = change.Version;
+        var copy = change.Version.TryCopy();
         (IsDelete, Revision) = (change.IsDelete, change.Revision);
         (Kv, _cold) = (copy.GetValueOrDefault(), copy is null ? new StrongBox<PinnedVersion>(version) : null);
         Size = SizeWithoutBefore = FixedBytes + version.Bytes;

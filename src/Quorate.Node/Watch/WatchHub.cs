@@ -335,8 +335,10 @@ public sealed class WatchHub
 
             _arrivedViews.ForEach(arrived => _dispatcher.History.Add(arrived.View, arrived.ExpiresAt));
             _arrivedViews.Clear();
-            (requests, _requests) = (_requests, []);
-            (_isPumping, _steps) = (true, _steps + 1);
+            requests = _requests;
+            _requests = [];
+            _isPumping = true;
+            _steps = _steps + 1;
         }
 
         try

@@ -121,7 +121,9 @@ public sealed class Watcher(WatchQuery query, IWatchOwner owner)
     internal List<WatchEvent>? TakeFound()
     {
         var found = Found;
-        (Found, FoundBytes, FoundCold) = (null, 0, 0);
+        Found = null;
+        FoundBytes = 0;
+        FoundCold = 0;
         return found;
     }
 }

@@ -27,7 +27,8 @@ internal sealed class WatcherIndex
             _root = Insert(_root, node);
         }
 
-        (watcher.Index, watcher.IndexSlot) = (this, node.Watchers.Count);
+        watcher.Index = this;
+        watcher.IndexSlot = node.Watchers.Count;
         node.Watchers.Add(watcher);
         node.IdleBefore = 0;
         Count++;
@@ -62,7 +63,8 @@ internal sealed class WatcherIndex
         var all = new List<Watcher>(Count);
         Collect(_root, all);
         all.ForEach(static watcher => watcher.Index = null);
-        (_root, Count) = (null, 0);
+        _root = null;
+        Count = 0;
         return all;
     }
 
@@ -194,7 +196,8 @@ internal sealed class WatcherIndex
     {
         public Node(WatchQuery query, ulong priority)
         {
-            (Query, Priority) = (query, priority);
+            Query = query;
+            Priority = priority;
             var end = query.RangeEnd.Span;
             End = KeyRange.IsSingle(end) ? [.. query.Key.Span, 0] : KeyRange.IsFromKey(end) ? null : end.ToArray();
             HighestEnd = End;
@@ -236,7 +239,8 @@ internal sealed class WatcherIndex
 
         public Node Link(Node? left, Node? right)
         {
-            (Left, Right) = (left, right);
+            Left = left;
+            Right = right;
             HighestEnd = Higher(Higher(End, left), right);
             return this;
         }

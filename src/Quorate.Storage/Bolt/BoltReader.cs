@@ -28,7 +28,8 @@ public sealed class BoltReader
     /// <summary>Creates a reader whose enumerations can be canceled.</summary>
     internal BoltReader(IFile file, CancellationToken cancellationToken)
     {
-        (_file, _cancellationToken) = (file, cancellationToken);
+        _file = file;
+        _cancellationToken = cancellationToken;
         var metas = ReadMetas().ToArray();
         Require(metas.Length > 0, "it is not a bbolt file");
         _meta = metas.MaxBy(static meta => meta.Transaction);
@@ -128,7 +129,8 @@ public sealed class BoltReader
 
     private IEnumerable<ReadOnlyMemory<byte>> ReadLeaves(ReadOnlyMemory<byte> root)
     {
-        var (waiting, met) = (new Stack<long>(), 0L);
+        var waiting = new Stack<long>();
+        var met = 0L;
         for (var node = root; ; node = ReadNode(waiting.Pop()))
         {
             var head = HeadOf(node);

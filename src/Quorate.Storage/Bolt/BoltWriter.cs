@@ -57,7 +57,8 @@ public sealed class BoltWriter
     // full, so only the unfinished nodes of each level are in memory.
     private static IEnumerable<Node> LayOutTree(IEnumerable<Item> items, long page)
     {
-        var (levels, ready) = (new List<Level> { new() }, new Queue<Node>());
+        var levels = new List<Level> { new() };
+        var ready = new Queue<Node>();
         foreach (var item in items)
         {
             Add(item, height: 0);
@@ -105,10 +106,12 @@ public sealed class BoltWriter
     {
         var bytes = new byte[node.Pages * PageBytes];
         MemoryMarshal.Write(bytes, new PageHead(node.Page, node.Kind, (ushort)node.Items.Count, (uint)node.Pages - 1));
-        var (element, data) = (HeadBytes, HeadBytes + (node.Items.Count * ElementBytes));
+        var element = HeadBytes;
+        var data = HeadBytes + (node.Items.Count * ElementBytes);
         foreach (var item in node.Items)
         {
-            var (offset, keyBytes) = ((uint)(data - element), (uint)item.Key.Length);
+            var offset = (uint)(data - element);
+            var keyBytes = (uint)item.Key.Length;
             if (node.Kind == PageKind.Branch)
             {
                 MemoryMarshal.Write(bytes.AsSpan(element), new BranchElement(offset, keyBytes, item.Child));
@@ -140,7 +143,8 @@ public sealed class BoltWriter
 
     private static IEnumerable<Node> LayOut(BoltBucket[] buckets)
     {
-        var (roots, next) = (new List<Item>(), FreeListPage + 1);
+        var roots = new List<Item>();
+        var next = FreeListPage + 1;
         foreach (var (name, entries) in buckets.OrderBy(static bucket => bucket.Name, StringComparer.Ordinal))
         {
             var root = 0L;
@@ -184,7 +188,9 @@ public sealed class BoltWriter
         {
             if (_open.Count >= ItemsMin && PagesFor(_bytes + item.Bytes) > PagesFor(_bytes))
             {
-                (_full, _open, _bytes) = (_open, [], HeadBytes);
+                _full = _open;
+                _open = [];
+                _bytes = HeadBytes;
             }
 
             _open.Add(item);

@@ -120,7 +120,8 @@ internal sealed class Format1Log : IDisposable
 
     private void Replay(ChainEnd slot)
     {
-        var (path, position) = (_segments[0].File.Path, Block);
+        var path = _segments[0].File.Path;
+        var position = Block;
         var hasEnded = false;
         StorageFact? torn = null;
         foreach (var segment in _segments)
@@ -138,7 +139,9 @@ internal sealed class Format1Log : IDisposable
                 }
 
                 at = frame.End;
-                (path, position, torn) = (segment.File.Path, at, null);
+                path = segment.File.Path;
+                position = at;
+                torn = null;
             }
 
             // An empty WAL segment marks the end of the log, unless it is the first segment. That one may have been

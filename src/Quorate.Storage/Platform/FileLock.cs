@@ -18,7 +18,11 @@ internal sealed partial class FileLock : IDisposable
     private readonly string _path;
     private readonly SafeFileHandle _file;
 
-    private FileLock(string path, SafeFileHandle file) => (_path, _file) = (path, file);
+    private FileLock(string path, SafeFileHandle file)
+    {
+        _path = path;
+        _file = file;
+    }
 
     /// <inheritdoc cref="OpenPaths.IsReplaced"/>
     public bool IsReplaced => OpenPaths.IsReplaced(_path, _file);

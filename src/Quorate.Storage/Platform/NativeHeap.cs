@@ -30,7 +30,8 @@ internal static partial class NativeHeap
     public static void Prefault(nint address, nint length)
     {
         nint page = Environment.SystemPageSize;
-        var (first, end) = ((address + page - 1) & -page, (address + length) & -page);
+        var first = (address + page - 1) & -page;
+        var end = (address + length) & -page;
         _ = OperatingSystem.IsLinux() && end > first ? Advise(first, end - first, PopulateWrite) : 0;
     }
 

@@ -76,7 +76,8 @@ internal sealed class FrameSalvage(SalvageSource source, IFile file, ulong id)
 
     private SalvagedFrame ReadRecords(FrameHeader header)
     {
-        var (records, damagedAt) = (new List<SalvagedRecord>(), (int?)null);
+        var records = new List<SalvagedRecord>();
+        var damagedAt = (int?)null;
         var at = header.Offset + header.Bytes;
         var end = at + header.Parts.Span[0].RecordBytes;
         while (at < end)

@@ -35,7 +35,8 @@ internal sealed record SalvageSource(
     /// <exception cref="StorageException">It is not a data directory that this version can read.</exception>
     public static SalvageSource Open(IFileSystem disk, string path, int? generation = null)
     {
-        var (files, names) = (new SalvageFiles(disk), disk.List(path));
+        var files = new SalvageFiles(disk);
+        var names = disk.List(path);
         var kept = new DirectoryInventory(disk, path, new FactList()).Kept();
         var current = ReadIdentity(files, Path.Join(path, IdentityFile.Name));
         if (current is { IsFormat1: true })
@@ -72,7 +73,8 @@ internal sealed record SalvageSource(
     {
         // Opening the directory takes its lock, which the caller may already hold. Avoid that conflict by hiding the
         // lock file in an in-memory overlay of the file system.
-        var (unlocked, lockPath) = (new OverlayFileSystem(disk), Path.Join(path, DirectoryInventory.LockName));
+        var unlocked = new OverlayFileSystem(disk);
+        var lockPath = Path.Join(path, DirectoryInventory.LockName);
         if (unlocked.FileExists(lockPath))
         {
             unlocked.Delete(lockPath);

@@ -57,7 +57,8 @@ internal sealed class SnapshotSalvage(SalvageSource source, IFile file)
             return false;
         }
 
-        var (bytes, crcStart) = (source.Files.Read(file, _offset, blockBytes), source.Identity.CrcStart());
+        var bytes = source.Files.Read(file, _offset, blockBytes);
+        var crcStart = source.Identity.CrcStart();
         var length = (int)Math.Min(
             blockBytes, (long)BinaryPrimitives.ReadUInt32LittleEndian(bytes) + SnapshotFormat.BlockOverhead);
         if (!SnapshotFormat.IsWhole(bytes.AsSpan(0, length), _number, crcStart, out _))
@@ -71,7 +72,8 @@ internal sealed class SnapshotSalvage(SalvageSource source, IFile file)
         }
 
         _rest = bytes.AsMemory(sizeof(int), length - SnapshotFormat.BlockOverhead);
-        (_offset, _number) = (_offset + length, _number + 1);
+        _offset = _offset + length;
+        _number = _number + 1;
         return true;
     }
 }

@@ -27,7 +27,8 @@ internal sealed class WalSalvage
             return;
         }
 
-        var (slot, frames) = (ReadSlot(), ReadFrames());
+        var slot = ReadSlot();
+        var frames = ReadFrames();
         CheckAsAtStartup();
         if (frames is [.., var last] && last.Header.Number > slot?.Number && !IsCutOff(last) && IsTorn(last))
         {
@@ -145,7 +146,8 @@ internal sealed class WalSalvage
         {
             if (fact is StorageFact.WalTailCut cut)
             {
-                (HasTornTail, _tornAtStartup) = (true, cut.Batch);
+                HasTornTail = true;
+                _tornAtStartup = cut.Batch;
             }
             else if (fact is StorageFact.FrameCopyBad copy)
             {
@@ -173,7 +175,8 @@ internal sealed class WalSalvage
 
     private void Replay(SalvagedFrame frame)
     {
-        var (header, part) = (frame.Header, frame.Header.Parts.Span[0]);
+        var header = frame.Header;
+        var part = frame.Header.Parts.Span[0];
         ContinueAfter(part.Base, followsDamage: header.Number != _lastComplete + 1 || frame.DamagedAt is not null);
         var markers = 0;
         foreach (var record in frame.Records)
@@ -238,7 +241,8 @@ internal sealed class WalSalvage
     // - If it is below, a missing segment id is no evidence either: a full disk makes the WAL delete prepared segments.
     private bool MayContinue(SalvagedFrame last, ulong? durable)
     {
-        var (id, number) = (last.Header.Segment, last.Header.Number);
+        var id = last.Header.Segment;
+        var number = last.Header.Number;
         var next = last.Header.Offset + FrameHeader.SizeOf(1, last.Header.RecordBytes, FrameHeader.BlockMax);
         var following = _segments.Find(one => one.Id > id);
         return TruncatedAt(last) < next + last.Header.Bytes

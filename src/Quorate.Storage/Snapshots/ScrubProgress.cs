@@ -40,7 +40,8 @@ internal sealed record ScrubProgress(long Next, long Last, long CompletedAt)
     /// <summary>Overwrites the file, and returns whether that succeeded.</summary>
     public bool TrySave(SnapshotDirectory directory)
     {
-        var (files, path) = (directory.Files, Path.Join(directory.Location, FileName));
+        var files = directory.Files;
+        var path = Path.Join(directory.Location, FileName);
         Span<byte> bytes = stackalloc byte[ChecksumOffset + sizeof(uint)];
         BinaryPrimitives.WriteInt64LittleEndian(bytes, Next);
         BinaryPrimitives.WriteInt64LittleEndian(bytes[8..], Last);

@@ -400,7 +400,8 @@ public sealed class SnapshotDirectory
 
     private void Note(string name, StorageException fault)
     {
-        var (damage, file) = (fault as DamageException, Path.GetFileName(fault.Path));
+        var damage = fault as DamageException;
+        var file = Path.GetFileName(fault.Path);
         var what = damage?.What ?? fault.Message;
         if (SnapshotFormat.SegmentIdOf(file) is not null && !what.Contains(file, StringComparison.Ordinal))
         {

@@ -43,7 +43,8 @@ internal sealed class EntryTable
     /// <summary>Returns the index of the last entry that is stored in the given segment or an earlier one.</summary>
     public LogIndex LastUpTo(ulong segment)
     {
-        var (low, high) = (0, Count);
+        var low = 0;
+        var high = Count;
         while (low < high)
         {
             var middle = (low + high) / 2;

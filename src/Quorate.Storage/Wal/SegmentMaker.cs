@@ -110,7 +110,8 @@ internal sealed class SegmentMaker : IDisposable
             if (!_isDeletingUnfit && _prepared.TryPeek(out var next) && CanHold(next, frameBytes))
             {
                 // Checkpoints hard-link WAL files only to reuse the values in them, and this one has none yet.
-                (_waitingBytes, next.MayBeLinked) = (0, false);
+                _waitingBytes = 0;
+                next.MayBeLinked = false;
                 return _prepared.Dequeue();
             }
 
@@ -328,7 +329,9 @@ internal sealed class SegmentMaker : IDisposable
         {
             // The old contents may include values that a purge must erase. Overwrite them with zeros in place, which
             // needs no free disk space.
-            (_making, _makingBytes, _zeroed) = (_files.Open(TempPath, writable: true), trimmed.Length, 0);
+            _making = _files.Open(TempPath, writable: true);
+            _makingBytes = trimmed.Length;
+            _zeroed = 0;
             return;
         }
 

@@ -283,8 +283,11 @@ public sealed class Wal : IDisposable
     /// <summary>
     /// Limits the WAL's disk space; see <see cref="SegmentMaker.GrowthBytesMax"/>. Background thread only.
     /// </summary>
-    internal void Limit(long? growthBytesMax, bool shedsPrepared) =>
-        (_maker.GrowthBytesMax, _maker.ShedsPrepared) = (growthBytesMax, shedsPrepared && growthBytesMax is not null);
+    internal void Limit(long? growthBytesMax, bool shedsPrepared)
+    {
+        _maker.GrowthBytesMax = growthBytesMax;
+        _maker.ShedsPrepared = shedsPrepared && growthBytesMax is not null;
+    }
 
     /// <summary>Returns a file in use that was deleted or replaced, or null. Background thread only.</summary>
     internal string? FindUnlinked()

@@ -29,7 +29,8 @@ internal sealed partial class WalRecovery
     // Reads the part of a segment that follows its last unreadable block, with zeros for the rest.
     private byte[] ReadSuffix(int segment)
     {
-        var (bytes, block) = (new byte[_segments[segment].Length], _segments[segment].Block);
+        var bytes = new byte[_segments[segment].Length];
+        var block = _segments[segment].Block;
         var end = bytes.Length;
         try
         {
@@ -43,7 +44,8 @@ internal sealed partial class WalRecovery
             Array.Clear(bytes, 0, end);
             if ((segment, end).CompareTo(_unreadableEnd) > 0)
             {
-                (_unreadableEnd, _readError) = ((segment, end), damage);
+                _unreadableEnd = (segment, end);
+                _readError = damage;
             }
         }
 

@@ -22,8 +22,12 @@ internal sealed class AuthRole : INamed
     {
     }
 
-    private AuthRole(string name, ImmutableList<KeyPermission> permissions, long bytes) =>
-        (Name, _permissions, Bytes) = (name, permissions, bytes);
+    private AuthRole(string name, ImmutableList<KeyPermission> permissions, long bytes)
+    {
+        Name = name;
+        _permissions = permissions;
+        Bytes = bytes;
+    }
 
     public string Name { get; }
 
@@ -51,7 +55,8 @@ internal sealed class AuthRole : INamed
     /// </summary>
     public AuthRole Grant(KeyPermission permission)
     {
-        var (first, end) = (CountBefore(permission.Key, orEqual: false), CountBefore(permission.Key, orEqual: true));
+        var first = CountBefore(permission.Key, orEqual: false);
+        var end = CountBefore(permission.Key, orEqual: true);
         return first < end && _permissions[first].RangeEnd.AsSpan().SequenceEqual(permission.RangeEnd)
             ? new AuthRole(Name, _permissions.SetItem(first, permission), Bytes)
             : new AuthRole(Name, _permissions.Insert(end, permission), Bytes + permission.Bytes);
@@ -63,7 +68,9 @@ internal sealed class AuthRole : INamed
     /// </summary>
     public AuthRole? Revoke(ReadOnlySpan<byte> key, ReadOnlySpan<byte> rangeEnd)
     {
-        var (kept, bytes, first) = (_permissions, Bytes, CountBefore(key, orEqual: false));
+        var kept = _permissions;
+        var bytes = Bytes;
+        var first = CountBefore(key, orEqual: false);
         for (var at = CountBefore(key, orEqual: true) - 1; at >= first; at--)
         {
             if (rangeEnd.SequenceEqual(_permissions[at].RangeEnd))
@@ -77,7 +84,8 @@ internal sealed class AuthRole : INamed
 
     private int CountBefore(ReadOnlySpan<byte> key, bool orEqual)
     {
-        var (low, high) = (0, _permissions.Count);
+        var low = 0;
+        var high = _permissions.Count;
         while (low < high)
         {
             var middle = (low + high) >> 1;

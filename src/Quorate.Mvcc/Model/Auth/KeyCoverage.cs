@@ -25,7 +25,8 @@ internal sealed class KeyCoverage
     /// <summary>Finds the range that contains a key. <paramref name="end"/> is null if it has no upper bound.</summary>
     public bool TryFind(ReadOnlySpan<byte> key, out byte[]? end)
     {
-        var (low, high) = (0, _ranges.Count);
+        var low = 0;
+        var high = _ranges.Count;
         while (low < high)
         {
             var middle = (low + high) >> 1;

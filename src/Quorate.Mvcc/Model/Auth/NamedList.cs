@@ -82,7 +82,8 @@ internal sealed class NamedList<T> : IReadOnlyList<T>
 
     private int IndexOf(ReadOnlySpan<char> name)
     {
-        var (low, high) = (0, _items.Count);
+        var low = 0;
+        var high = _items.Count;
         while (low < high)
         {
             var middle = (low + high) >> 1;

@@ -56,7 +56,12 @@ internal sealed class SimpleTokens
     private SimpleTokens(
         ImmutableSortedDictionary<TokenHash, SimpleToken> byHash,
         ImmutableSortedSet<SimpleToken> byIndex,
-        ImmutableSortedSet<SimpleToken> byUser) => (_byHash, _byIndex, _byUser) = (byHash, byIndex, byUser);
+        ImmutableSortedSet<SimpleToken> byUser)
+    {
+        _byHash = byHash;
+        _byIndex = byIndex;
+        _byUser = byUser;
+    }
 
     /// <summary>All tokens, oldest first.</summary>
     public IReadOnlyList<SimpleToken> All => _byIndex;

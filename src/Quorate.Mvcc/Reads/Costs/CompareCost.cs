@@ -94,7 +94,8 @@ internal unsafe struct CompareCost
 
             if (!differs || compare.Relation != CompareRelation.NotEqual)
             {
-                (_values, _bytes) = (_values + 1, _bytes + record->ValueLength);
+                _values = _values + 1;
+                _bytes = _bytes + record->ValueLength;
             }
         }
     }

@@ -9,7 +9,9 @@ internal static class RangeCost
     /// <summary>Whether the queries together visit many keys or copy many bytes.</summary>
     public static unsafe bool IsHigh(ReadView view, ReadOnlySpan<RangeQuery> queries)
     {
-        var (reader, keys, bytes) = (view.Reader, 0, 0L);
+        var reader = view.Reader;
+        var keys = 0;
+        var bytes = 0L;
         foreach (var query in queries)
         {
             var limit = query.Limit > 0 ? query.Limit : long.MaxValue;

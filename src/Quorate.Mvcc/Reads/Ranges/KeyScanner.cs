@@ -51,7 +51,8 @@ internal sealed class KeyScanner(ReadView view, SpanSet scope, long entriesMax)
     /// <summary>Counts the keys of a range. A count that reaches the limit is a lower bound.</summary>
     public KeyCount Count(KeySpan range)
     {
-        var (keys, stopAt) = (0L, Math.Max(entriesMax, _counted + CountEntriesMin));
+        var keys = 0L;
+        var stopAt = Math.Max(entriesMax, _counted + CountEntriesMin);
         foreach (var part in scope.Intersect(range))
         {
             var (place, end) = _reader.Seek(part.Key.Span, part.RangeEnd.Span);

@@ -14,8 +14,11 @@ public sealed class RangePage : IRangeSink
     private readonly SpanSet? _skipped;
     private long _bytes;
 
-    internal RangePage(long limit, SpanSet? skipped = null) =>
-        (_limit, _skipped) = (limit > 0 ? limit : long.MaxValue, skipped);
+    internal RangePage(long limit, SpanSet? skipped = null)
+    {
+        _limit = limit > 0 ? limit : long.MaxValue;
+        _skipped = skipped;
+    }
 
     /// <summary>Why nothing could be read.</summary>
     public ReadError Error { get; private set; }

@@ -204,7 +204,8 @@ internal sealed partial class AuthTable
 
         // Grants are sorted by role and user. Searching for the empty user name, which never exists, finds where this
         // role's grants begin.
-        var (users, grants) = (Users, Grants.ToBuilder());
+        var users = Users;
+        var grants = Grants.ToBuilder();
         for (var at = ~Grants.IndexOf(new Grant(name, "")); at < Grants.Count && Grants[at].Role == name; at++)
         {
             var user = users.Find(Grants[at].User)!;

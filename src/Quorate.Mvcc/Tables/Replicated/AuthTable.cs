@@ -29,7 +29,9 @@ internal sealed partial class AuthTable : ReplicatedTable
 
     private AuthTable()
     {
-        (Revision, Users, Roles) = (1, NamedList<AuthUser>.Empty, NamedList<AuthRole>.Empty);
+        Revision = 1;
+        Users = NamedList<AuthUser>.Empty;
+        Roles = NamedList<AuthRole>.Empty;
         Tokens = SimpleTokens.Empty;
         Grants = ImmutableSortedSet.Create<Grant>(Comparer<Grant>.Create(static (one, other) =>
         {
@@ -40,8 +42,13 @@ internal sealed partial class AuthTable : ReplicatedTable
 
     private AuthTable(AuthTable other)
     {
-        (IsEnabled, Revision, Users, Roles) = (other.IsEnabled, other.Revision, other.Users, other.Roles);
-        (Tokens, Grants, PermissionBytes) = (other.Tokens, other.Grants, other.PermissionBytes);
+        IsEnabled = other.IsEnabled;
+        Revision = other.Revision;
+        Users = other.Users;
+        Roles = other.Roles;
+        Tokens = other.Tokens;
+        Grants = other.Grants;
+        PermissionBytes = other.PermissionBytes;
     }
 
     /// <summary>Whether requests are authenticated and authorized.</summary>

@@ -16,8 +16,11 @@ public sealed class ClaimTable : ReplicatedTable
     private readonly ImmutableArray<Claim> _pins;
     private readonly ImmutableArray<Claim> _reservations;
 
-    private ClaimTable(ImmutableArray<Claim> pins, ImmutableArray<Claim> reservations) =>
-        (_pins, _reservations) = (pins, reservations);
+    private ClaimTable(ImmutableArray<Claim> pins, ImmutableArray<Claim> reservations)
+    {
+        _pins = pins;
+        _reservations = reservations;
+    }
 
     /// <summary>The compaction pins, followed by the key reservations.</summary>
     public IEnumerable<Claim> Claims => _pins.Concat(_reservations);

@@ -35,7 +35,11 @@ internal sealed class ClockTable : ReplicatedTable
     private readonly (long FromMs, long ToMs)[] _gaps;
     private readonly (long Revision, long UnixMs)[] _caps;
 
-    private ClockTable((long, long)[] gaps, (long, long)[] caps) => (_gaps, _caps) = (gaps, caps);
+    private ClockTable((long, long)[] gaps, (long, long)[] caps)
+    {
+        _gaps = gaps;
+        _caps = caps;
+    }
 
     public static ClockTable Empty { get; } = new([], []);
 

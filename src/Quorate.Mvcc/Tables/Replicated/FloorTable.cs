@@ -22,8 +22,13 @@ internal sealed class FloorTable : ReplicatedTable
 
     private readonly long _lastCompaction;
 
-    private FloorTable(FloorRange[] ranges, long lastCompaction, long clockMs, long purges) =>
-        (Ranges, _lastCompaction, ClockMs, Purges) = (ranges, lastCompaction, clockMs, purges);
+    private FloorTable(FloorRange[] ranges, long lastCompaction, long clockMs, long purges)
+    {
+        Ranges = ranges;
+        _lastCompaction = lastCompaction;
+        ClockMs = clockMs;
+        Purges = purges;
+    }
 
     /// <inheritdoc cref="HistoryFloors.Ranges"/>
     public FloorRange[] Ranges { get; }

@@ -23,8 +23,13 @@ internal sealed class LeaseCheckpoints : ReplicatedTable
 
     private readonly ImmutableList<Mark> _marks;
 
-    private LeaseCheckpoints(ulong index, long clockMs, long wallMs, ImmutableList<Mark> marks) =>
-        (Index, ClockMs, WallMs, _marks) = (index, clockMs, wallMs, marks);
+    private LeaseCheckpoints(ulong index, long clockMs, long wallMs, ImmutableList<Mark> marks)
+    {
+        Index = index;
+        ClockMs = clockMs;
+        WallMs = wallMs;
+        _marks = marks;
+    }
 
     /// <summary>The log index of the last lease checkpoint command; 0 if there is none.</summary>
     public ulong Index { get; }

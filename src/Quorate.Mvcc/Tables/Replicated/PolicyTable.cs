@@ -28,7 +28,9 @@ internal sealed class PolicyTable : ReplicatedTable
 
     private PolicyTable(ImmutableArray<PrefixPolicy> prefixes, ImmutableArray<UserPolicy> users)
     {
-        (Prefixes, Users, _parents) = (prefixes, users, new int[prefixes.Length]);
+        Prefixes = prefixes;
+        Users = users;
+        _parents = new int[prefixes.Length];
         for (var at = 0; at < prefixes.Length; at++)
         {
             _parents[at] = Ascend(at - 1, prefixes[at].Prefix);
@@ -66,7 +68,8 @@ internal sealed class PolicyTable : ReplicatedTable
     /// </summary>
     public int SearchPrefix(ReadOnlySpan<byte> prefix)
     {
-        var (low, high) = (0, Prefixes.Length);
+        var low = 0;
+        var high = Prefixes.Length;
         while (low < high)
         {
             var middle = (low + high) >> 1;

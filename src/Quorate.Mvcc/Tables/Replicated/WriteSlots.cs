@@ -29,7 +29,11 @@ internal sealed class WriteSlots : ReplicatedTable
 
     private readonly ImmutableList<Row> _bySlot;
 
-    private WriteSlots(ImmutableList<Row> bySlot, ulong evictedUpTo) => (_bySlot, EvictedUpTo) = (bySlot, evictedUpTo);
+    private WriteSlots(ImmutableList<Row> bySlot, ulong evictedUpTo)
+    {
+        _bySlot = bySlot;
+        EvictedUpTo = evictedUpTo;
+    }
 
     /// <summary>The highest log index of any write that was evicted from this table.</summary>
     public ulong EvictedUpTo { get; }

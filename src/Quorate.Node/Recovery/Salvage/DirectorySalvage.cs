@@ -29,7 +29,8 @@ internal sealed class DirectorySalvage
         (_source, _log) = (source, new WalSalvage(source));
         var folder = SnapshotDirectory.Open(source.Files.CreateOverlay(), source.SnapshotPath, source.Identity);
         var store = new CheckpointStore(folder, new StateMachineOptions(), valueCacheBytes: 0);
-        (store.Segments.HasNoPeers, store.Segments.IgnoresLostLinks) = (true, true);
+        store.Segments.HasNoPeers = true;
+        store.Segments.IgnoresLostLinks = true;
         _options = store.StateOptions;
 
         // As at startup, another member's snapshot is ignored.

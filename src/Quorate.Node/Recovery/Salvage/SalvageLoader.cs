@@ -92,7 +92,8 @@ internal sealed class SalvageLoader(SalvageSource source, StateMachine machine, 
             return;
         }
 
-        var (after, rows) = (_last, _rows);
+        var after = _last;
+        var rows = _rows;
         _unverified.ForEach(segment => Add(segment, before));
         var total = _unverified.Sum(static segment => (long)segment.Info.LiveRows);
         var names = string.Join(", ", _unverified.Select(static one => SnapshotFormat.SegmentNameOf(one.Info.Id)));
@@ -110,14 +111,17 @@ internal sealed class SalvageLoader(SalvageSource source, StateMachine machine, 
 
     private void Add(SegmentSalvage segment, VersionId before)
     {
-        var (offsets, firstRow, firstRevision) = (new List<int>(), _rows + 1, 0L);
+        var offsets = new List<int>();
+        var firstRow = _rows + 1;
+        var firstRevision = 0L;
         foreach (var place in segment.Rows)
         {
             var row = segment.Read(place);
             var id = VersionId.Of(row.Version);
             if (_last.IsBefore(id) && id.IsBefore(before))
             {
-                (_last, firstRevision) = (id, offsets.Count == 0 ? id.Revision : firstRevision);
+                _last = id;
+                firstRevision = offsets.Count == 0 ? id.Revision : firstRevision;
                 machine.Table.Add(row, ++_rows);
                 offsets.Add(place.ValueOffset);
                 if (!place.IsIntact)

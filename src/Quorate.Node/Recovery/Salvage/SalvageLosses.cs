@@ -74,7 +74,8 @@ internal sealed class SalvageLosses
         var suspects = new SortedDictionary<ReadOnlyMemory<byte>, VersionId>(KeyRange.Order);
         foreach (var (version, _) in view.ReadVersions(static (_, _) => false, VersionSet.All))
         {
-            var (key, id) = (version.Kv.Key, VersionId.Of(version));
+            var key = version.Kv.Key;
+            var id = VersionId.Of(version);
             if (suspects.Remove(key, out var earlier) && IsDamaged(earlier))
             {
                 Lost.Add(new LostVersion(key, earlier.Revision, id.Revision));

@@ -30,7 +30,8 @@ internal sealed class SegmentRemains(SalvageFiles files, string path, ulong id)
             return own;
         }
 
-        var (linked, mapPath) = (files.ReadAll(SegmentLink.ValuesPathOf(path)), SegmentLink.MapPathOf(path));
+        var linked = files.ReadAll(SegmentLink.ValuesPathOf(path));
+        var mapPath = SegmentLink.MapPathOf(path);
         var encoded = files.ReadAll(mapPath);
         _map = LinkMap.Decode(encoded, id);
         if (_map is null || !encoded.AsSpan().SequenceEqual(_map.Encode(id)))
@@ -50,7 +51,8 @@ internal sealed class SegmentRemains(SalvageFiles files, string path, ulong id)
         {
             var (isLinked, offset, length) = _map.Locate(at, bytes.Length - at);
             var source = isLinked ? linked : own;
-            var (start, end) = ((int)Math.Min(offset, source.Length), (int)Math.Min(offset + length, source.Length));
+            var start = (int)Math.Min(offset, source.Length);
+            var end = (int)Math.Min(offset + length, source.Length);
             source.AsSpan(start..end).CopyTo(bytes.AsSpan(at));
             at += length;
         }

@@ -21,7 +21,8 @@ internal sealed class SegmentSalvage
     {
         var path = Path.Join(source.SnapshotPath, SnapshotFormat.SegmentNameOf(id));
         _remains = new SegmentRemains(source.Files, path, id);
-        var (files, bytes) = (source.Files, _remains.Read(info));
+        var files = source.Files;
+        var bytes = _remains.Read(info);
         var start = info?.IndexOffset ?? FindSuffix(bytes).FirstOrDefault(bytes.Length);
         Info = info ?? new SegmentInfo(id, Rows: 0, start, bytes.Length - start, IndexChecksum: 0, LiveBytes: 0);
         if (bytes.Length != Info.FileBytes)
@@ -68,7 +69,8 @@ internal sealed class SegmentSalvage
     // The positions of consecutive entries that are well-formed and in revision order.
     private static List<int> Walk(ReadOnlySpan<byte> index, int start, out int end)
     {
-        var (positions, previous) = (new List<int>(), default(VersionId));
+        var positions = new List<int>();
+        var previous = default(VersionId);
         for (end = start; IsWellFormed(index[end..]);)
         {
             var row = SegmentRow.Read(index[end..]);
@@ -145,7 +147,8 @@ internal sealed class SegmentSalvage
     // backward from the last value.
     private void ReadFragments(byte[] bytes)
     {
-        var (prefix, suffix) = (Walk(_index, 0, out var end), FindSuffix(_index));
+        var prefix = Walk(_index, 0, out var end);
+        var suffix = FindSuffix(_index);
 
         // Skip the last entry before the damage, because the damage may begin inside its key.
         var whole = prefix.SkipLast(end == _index.Length ? 0 : 1);
@@ -171,7 +174,8 @@ internal sealed class SegmentSalvage
                 rows.Add(new Row(at, (int)offset, isIntact));
             }
 
-            (ordinal, offset) = (ordinal + 1, offset + row.ValueLength);
+            ordinal = ordinal + 1;
+            offset = offset + row.ValueLength;
         }
 
         return rows;
