@@ -106,6 +106,9 @@ internal sealed class Authorizer(IHostedMember member, Authenticator authenticat
     public bool Allows(Caller caller, Command command) =>
         !Table.IsEnabled || Check(caller, Privilege.Run(command)) is null;
 
+    /// <summary>Whether auth is enabled and the caller has the root role.</summary>
+    public bool IsRoot(Caller caller) => Table.IsEnabled && Check(caller, Privilege.Root) is null;
+
     /// <summary>
     /// Checks a permission against this member's applied state. Returns the error, or null if it is granted.
     /// </summary>

@@ -3,7 +3,7 @@ using Quorate.Node;
 
 namespace Quorate.Server.Services;
 
-/// <summary>A command that <see cref="Proposer"/> has authorized, and the buffer that it is encoded into.</summary>
+/// <summary>A command that <see cref="WriteAdmission"/> has admitted, and the buffer that it is encoded into.</summary>
 internal sealed class Proposal(ValidCommand valid, CallOptions options, CommandHead head, CallerAuthor? author)
 {
     private byte[]? _buffer;

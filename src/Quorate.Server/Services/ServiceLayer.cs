@@ -46,25 +46,29 @@ internal sealed class ServiceLayer : IDisposable
         Authorizer = new Authorizer(member, authenticator, guard);
         var attempts = new Attempts(member, time, _stopping.Token);
         var commands = new CommandBounds(options.Limits.RequestBytes, options.Limits.TxnOperations);
-        var bounds = new KvBounds(commands, settings.HasDefaultQuota ? member.Status.QuotaBytes : settings.QuotaBytes);
+        var quotaBytes = settings.HasDefaultQuota ? member.Status.QuotaBytes : settings.QuotaBytes;
         var outages = new Outages(member, settings, () => node.JoinResponse);
         Load = new LoadTracker(time);
         Rejections = new LimitRejections(Load);
         Monitor = new RequestMonitor(member, outages, Rejections, options.SlowRequest, time, logger);
         var causes = new TimeoutCauses(member, settings);
         var backlog = new Backlog(member, options.Limits.Unapplied);
-        var proposer = new Proposer(member, Authorizer, new Authors(guard), attempts, causes, backlog, Monitor);
+        var proposer = new Proposer(member, attempts, causes, Monitor);
         var values = new ValueReads(scheduler ?? new ThreadScheduler(), time, logger);
         var reads = new ReadPipeline(member, Authorizer, attempts, causes, Monitor, proposer.Freshness, values);
         var rules = new UserRules(member, time);
         var tenants = new TenantSpace(rules, Rejections, Load, time);
         Limits = new UserLimits(rules, Rejections, reads, Memory, time);
-        Kv = new KvCalls(member, Authorizer, attempts, bounds, proposer, reads, tenants);
+        var quota = new StoreQuota(member, tenants, quotaBytes);
+        var authors = new Authors(guard);
+        var admission = new WriteAdmission(member, Authorizer, authors, quota, backlog);
+        var writes = new WritePipeline(
+            member, Authorizer, authors, attempts, commands, admission, quota, proposer, reads);
+        Kv = new KvCalls(member, attempts, proposer.Freshness, reads, writes);
         Alarms = new AlarmCalls(Kv);
         Policies = new PolicyCalls(member, Kv, Limits);
         Users = new AuthCalls(member, Kv, passwords, jwt, time);
-        Leases = new LeaseCalls(
-            member, Kv, proposer, Limits, (long)Math.Ceiling(1.5 * settings.ElectionTimeout.TotalSeconds));
+        Leases = new LeaseCalls(member, Kv, Limits, (long)Math.Ceiling(1.5 * settings.ElectionTimeout.TotalSeconds));
         Browse = new BrowseCalls(member, Kv);
         History = new HistoryCalls(member, Kv, time);
         Edits = new EditCalls(Kv, History);

@@ -2,7 +2,7 @@ using Quorate.Mvcc;
 
 namespace Quorate.Server.Services;
 
-/// <summary>A command that has passed validation. <see cref="Proposer"/> accepts nothing else.</summary>
+/// <summary>A command that has passed validation. <see cref="WriteAdmission"/> accepts nothing else.</summary>
 internal readonly struct ValidCommand
 {
     private ValidCommand(Command command) => Command = command;

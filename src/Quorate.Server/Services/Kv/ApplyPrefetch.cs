@@ -11,14 +11,17 @@ namespace Quorate.Server.Services;
 internal static class ApplyPrefetch
 {
     /// <summary>Returns the error if the command needs a value that cannot be read, and otherwise null.</summary>
-    public static ValueTask<Failure?> RunAsync(ReadPipeline reads, Command command, CallOptions options)
+    public static ValueTask<Failure?> RunAsync(
+        ReadPipeline reads, Command command, ApplyInputs inputs, CallOptions options)
     {
         // Skip the prefetch if reads.Open fails because the caller is unauthorized or the member is not serving.
-        // Proposer returns those errors to the client afterwards.
-        var inputs = new ApplyInputs(command);
-        return inputs.IsEmpty || !reads.Open(Privilege.Run(command), options.Caller).TryGet(out var view, out _)
-            ? default
-            : ReadAsync(reads.Values, inputs, view, options);
+        // WriteAdmission returns those errors to the client afterwards.
+        if (!reads.Open(Privilege.Run(command), options.Caller).TryGet(out var view, out _))
+        {
+            return default;
+        }
+
+        return ReadAsync(reads.Values, inputs, view, options);
     }
 
     private static async ValueTask<Failure?> ReadAsync(
@@ -26,9 +29,13 @@ internal static class ApplyPrefetch
     {
         using (view)
         {
-            return ValueReads.MayBeCold(view)
-                ? (await values.RunAsync(inputs.AreCold(view), (inputs, view), Read, options)).Rejected
-                : null;
+            if (!ValueReads.MayBeCold(view))
+            {
+                return null;
+            }
+
+            var outcome = await values.RunAsync(inputs.AreCold(view), (inputs, view), Read, options);
+            return outcome.Rejected;
         }
     }
 

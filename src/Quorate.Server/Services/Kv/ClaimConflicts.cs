@@ -1,5 +1,4 @@
 using Quorate.Mvcc;
-using Quorate.Node;
 using Quorate.Raft;
 
 namespace Quorate.Server.Services;
@@ -8,23 +7,8 @@ namespace Quorate.Server.Services;
 /// Resolves the conflicts of commands with claims (compaction pins and key reservations). A write waits for a
 /// reservation to end. An administrator's command revokes the claims of other users that block it.
 /// </summary>
-internal sealed class ClaimConflicts(
-    IHostedMember member, Authorizer auth, Attempts attempts, Proposer proposer, ReadPipeline reads)
+internal sealed class ClaimConflicts(Authorizer auth, Attempts attempts, WritePipeline writes, ReadPipeline reads)
 {
-    /// <summary>Delays a user's new claim while a command may be revoking those that block it.</summary>
-    public async ValueTask<bool> TryWaitToClaimAsync(CallOptions options)
-    {
-        while (member.Space is { DelaysClaims: true } && !IsAdmin(options))
-        {
-            if (!await attempts.PauseAsync(options))
-            {
-                return false;
-            }
-        }
-
-        return true;
-    }
-
     /// <summary>Proposes a command again for as long as it fails because of claims that end or are revoked.</summary>
     public async Task<Outcome<ApplyResult>> RetryAsync(Proposal proposal, Outcome<ApplyResult> outcome)
     {
@@ -45,14 +29,11 @@ internal sealed class ClaimConflicts(
 
             // Any other error is stored under the request id. Those commands are safe to repeat without one.
             options = result.Error == ApplyError.Reserved ? options : options with { RequestId = default };
-            outcome = await proposer.ProposeAsync(proposal.Valid, options);
+            outcome = await writes.ProposeAsync(proposal.Valid, options);
         }
 
         return outcome;
     }
-
-    private bool IsAdmin(CallOptions options) =>
-        auth.Table.IsEnabled && auth.Check(options.Caller, Privilege.Root) is null;
 
     private async ValueTask<List<Claim>> FindRevocableAsync(
         Command command, ApplyError error, ClaimTable claims, CallOptions options)
@@ -62,11 +43,11 @@ internal sealed class ClaimConflicts(
         {
             ApplyError.Pinned when await FindCompactionAsync(command, options) is { } revision
                 && revision <= claims.AdminPinRevision => [.. claims.PinsBelow(revision)],
-            ApplyError.TooManyClaims when IsAdmin(options) && command is ClaimCommand wanted =>
+            ApplyError.TooManyClaims when auth.IsRoot(options.Caller) && command is ClaimCommand wanted =>
                 [.. ofUsers.Where(claim => claim.Terms.IsPin == wanted.IsPin).TakeLast(1)],
 
             // An administrator waits for one reservation like any other writer, but not for a series of them.
-            ApplyError.Reserved when IsAdmin(options)
+            ApplyError.Reserved when auth.IsRoot(options.Caller)
                 && options.Deadline.Elapsed.TotalMilliseconds >= TransactionLimits.ReservationMsMax =>
                 [.. ofUsers.Where(static claim => !claim.Terms.IsPin)],
             _ => [],
@@ -95,7 +76,7 @@ internal sealed class ClaimConflicts(
         var outcomes = await Task.WhenAll(claims.Select(async claim =>
         {
             var release = new ReleaseCommand(claim.Terms.TransactionId, claim.GrantedAt);
-            return await proposer.ProposeAsync(ValidCommand.Create(release, CommandBounds.Usual).Value, options);
+            return await writes.ProposeAsync(ValidCommand.Create(release, CommandBounds.Usual).Value, options);
         }));
         return outcomes.Any(static outcome => outcome.Rejected is null);
     }

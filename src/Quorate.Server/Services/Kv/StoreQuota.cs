@@ -1,11 +1,31 @@
 using Quorate.Mvcc;
 using Quorate.Node;
-using Quorate.Raft;
 
 namespace Quorate.Server.Services;
 
 /// <summary>What <see cref="StoreQuota"/> has reserved for a write until it completes.</summary>
 internal readonly record struct QuotaReservation(long CopiedBytes, TenantReservation Tenant);
+
+/// <summary>Whether the store has space for a write.</summary>
+internal enum WriteFit
+{
+    Fits,
+
+    /// <summary>The write must wait for a compaction or for the writes in flight.</summary>
+    Waits,
+
+    /// <summary>It exceeds a limit of a policy.</summary>
+    OverLimit,
+
+    /// <summary>It exceeds the quota, and raises the alarm.</summary>
+    OverQuota,
+
+    /// <summary>A member is short of memory or disk space.</summary>
+    Shortage,
+}
+
+/// <summary>Whether a write fits, and the error if a policy rejects it.</summary>
+internal readonly record struct QuotaResult(WriteFit Fit, Failure? PolicyError = null);
 
 /// <summary>
 /// Keeps the store within <c>--quota-backend-bytes</c>. A write that does not fit waits if an early compaction can free
@@ -14,13 +34,9 @@ internal readonly record struct QuotaReservation(long CopiedBytes, TenantReserva
 /// compare more stored data than <see cref="CompareCost"/> allows.
 /// </summary>
 /// <param name="member">The local member.</param>
-/// <param name="auth">Keeps callers without permission from raising the alarm.</param>
-/// <param name="proposer">Proposes the alarm.</param>
-/// <param name="attempts">Pauses between checks of the quota.</param>
 /// <param name="tenants">Rejects the writes that are subject to a policy before they can raise the alarm.</param>
 /// <param name="quota">The quota in bytes, if the member does not track its own; null for none.</param>
-internal sealed class StoreQuota(
-    IHostedMember member, Authorizer auth, Proposer proposer, Attempts attempts, TenantSpace tenants, long? quota)
+internal sealed class StoreQuota(IHostedMember member, TenantSpace tenants, long? quota)
 {
     private static readonly Failure ComparesTooMuch = Failure.Invalid(
         $"a transaction that writes may compare at most {CompareCost.ValuesMax} stored values in ranges, and "
@@ -32,96 +48,62 @@ internal sealed class StoreQuota(
     // is not in the request. The limits on queued request bytes therefore do not bound how much these puts add.
     private long _reserved;
 
-    private enum Verdict
-    {
-        Fits,
-
-        /// <summary>The write must wait for a compaction or for the writes in flight.</summary>
-        Waits,
-
-        /// <summary>It exceeds a limit of a policy.</summary>
-        OverLimit,
-
-        /// <summary>It exceeds the quota, and raises the alarm.</summary>
-        OverQuota,
-
-        /// <summary>A member is short of memory or disk space.</summary>
-        Shortage,
-    }
-
     private long QuotaBytes => (member.Space is { } space ? space.QuotaBytes : quota) ?? long.MaxValue;
 
-    /// <summary>
-    /// Checks a command against the quota. Pass the result to <see cref="Release"/> once the proposal has ended.
-    /// </summary>
-    public async ValueTask<Outcome<QuotaReservation>> AdmitAsync(Command command, CallOptions options)
+    /// <summary>Returns an error if a transaction compares too much stored data.</summary>
+    /// <exception cref="MemberRestartingException">The member is being replaced.</exception>
+    public Failure? CheckCompares(Command command)
     {
-        var requestCost = StoreCost.Of(command);
-        try
-        {
-            if (CompareCost.DependsOnStore(command)
-                && (await auth.AuthorizeAsync(options.Caller, Privilege.Run(command)) ?? CheckCompares(command))
-                    is { } fault)
-            {
-                return fault;
-            }
-
-            QuotaReservation reserved = default;
-            var isCurrent = false;
-            while (requestCost > 0 && Check(command, requestCost, options, out reserved, out var error) is var verdict
-                and not Verdict.Fits)
-            {
-                if (await auth.AuthorizeAsync(options.Caller, Privilege.Run(command)) is { } denial)
-                {
-                    return denial;
-                }
-
-                // The space may just have been freed through another member, so catch up before rejecting a write.
-                if (verdict == Verdict.Shortage || (verdict != Verdict.Waits && isCurrent))
-                {
-                    await (verdict == Verdict.OverQuota ? RaiseAlarmAsync(options) : Task.CompletedTask);
-                    return tenants.OnRejected(command, options.Caller, error ?? Failures.OfSize);
-                }
-
-                isCurrent = verdict != Verdict.Waits;
-                if (isCurrent && await member.ReadIndexAsync(options.Deadline.Left) is { Confirmed: false } read)
-                {
-                    return member.CheckStall() ?? Failures.Of(read.Refused ?? RefusalReason.NoLeader);
-                }
-
-                if (!isCurrent && !await attempts.PauseAsync(options))
-                {
-                    return Failures.Of(RefusalReason.Overloaded);
-                }
-            }
-
-            return reserved;
-        }
-        catch (MemberRestartingException restarting)
-        {
-            return Failures.Of(restarting);
-        }
+        using var view = member.OpenView();
+        return CompareCost.IsTooHigh(command, view) ? ComparesTooMuch : null;
     }
 
     /// <summary>
-    /// Like <see cref="AdmitAsync"/>, for a command that compares no stored value. Returns false, and reserves nothing,
-    /// instead of waiting or failing.
+    /// Reserves space for a command if it fits, and otherwise reserves nothing. Pass the reservation to
+    /// <see cref="Release"/> once the proposal has ended.
     /// </summary>
-    public bool TryAdmit(Command command, CallOptions options, out QuotaReservation reserved)
+    /// <exception cref="MemberRestartingException">The member is being replaced.</exception>
+    public QuotaResult Reserve(Command command, CallOptions options, out QuotaReservation reserved)
     {
         reserved = default;
-        try
+        var requestCost = StoreCost.Of(command);
+        if (requestCost == 0)
         {
-            return StoreCost.Of(command) is var cost
-                && (cost == 0 || Check(command, cost, options, out reserved, out _) == Verdict.Fits);
+            return new(WriteFit.Fits);
         }
-        catch (MemberRestartingException)
+
+        using var view = member.OpenView();
+
+        // The state machine would reject this write because of the NOSPACE alarm, so reject it before it takes WAL
+        // space. A write with a request id is exempt: it may be a retry, and must then get its original result from the
+        // state machine.
+        if (view.Alarms.StopsPuts && options.RequestId.IsEmpty && IsShortage(view.Alarms))
         {
-            return false;
+            return new(WriteFit.Shortage);
         }
+
+        var result = ReserveIfFits(command, requestCost, options, view, out reserved);
+        if (result.Fit != WriteFit.Fits && IsRepeated(options, view))
+        {
+            return new(WriteFit.Fits);
+        }
+
+        return result;
     }
 
-    /// <summary>Releases what <see cref="AdmitAsync"/> has reserved.</summary>
+    /// <summary>Counts a write that is rejected because it does not fit, and returns its error.</summary>
+    public Failure OnRejected(Command command, Caller caller, QuotaResult result) =>
+        tenants.OnRejected(command, caller, result.PolicyError ?? Failures.OfSize);
+
+    /// <summary>Returns the command that raises this member's NOSPACE alarm, or null if the alarm is active.</summary>
+    public AlarmCommand? FindAlarmToRaise()
+    {
+        var alarm = new Alarm(member.Raft.Self.Value, AlarmKind.NoSpace);
+        using var view = member.OpenView();
+        return view.Alarms.Alarms.Contains(alarm) ? null : new AlarmCommand(alarm, IsRaised: true);
+    }
+
+    /// <summary>Releases what <see cref="Reserve"/> has reserved.</summary>
     public void Release(QuotaReservation reserved, bool isInDoubt = false)
     {
         tenants.Release(reserved.Tenant, isInDoubt);
@@ -135,69 +117,69 @@ internal sealed class StoreQuota(
     }
 
     // Whether the store has the result of an earlier attempt, so that apply returns it and writes nothing.
-    private static bool IsRepeated(CallOptions options, ReadView view) => options.WriteId is { } id
-        ? WriteIds.HeadOf(id) is { } head
-            && view.Root.Tables.WriteSlots.Find(new(head.Session, 0, 0, 0, default))?.Sequence >= head.Request
-        : !options.RequestId.IsEmpty
+    private static bool IsRepeated(CallOptions options, ReadView view)
+    {
+        if (options.WriteId is { } id)
+        {
+            return WriteIds.HeadOf(id) is { } head
+                && view.Root.Tables.WriteSlots.Find(new(head.Session, 0, 0, 0, default))?.Sequence >= head.Request;
+        }
+
+        return !options.RequestId.IsEmpty
             && UserIds.HasResult(view, options.Caller.User, RequestIds.HeadOf(options.RequestId.Span));
+    }
 
     // Whether a self-clearing NOSPACE alarm is active. Alarms that an operator must disarm are ignored here. A put sent
     // right after the disarm must succeed, even if this member has not applied the disarm yet.
     private static bool IsShortage(AlarmTable alarms) =>
         alarms.Alarms.Any(alarm => alarm.Kind == AlarmKind.NoSpace && alarms.ClearsItself(alarm));
 
-    private Failure? CheckCompares(Command command)
+    private QuotaResult ReserveIfFits(
+        Command command, long requestCost, CallOptions options, ReadView view, out QuotaReservation reserved)
     {
-        using var view = member.OpenView();
-        return CompareCost.IsTooHigh(command, view) ? ComparesTooMuch : null;
-    }
-
-    private Verdict Check(
-        Command command, long requestCost, CallOptions options, out QuotaReservation reserved, out Failure? error)
-    {
-        using var view = member.OpenView();
-        var (space, cost) = (member.Space, StoreCost.Of(command, view));
-        (reserved, error) = (default, null);
-
-        // The state machine would reject this write because of the NOSPACE alarm, so reject it before it takes WAL
-        // space. A write with a request id is exempt: it may be a retry, and must then get its original result from the
-        // state machine.
-        if (view.Alarms.StopsPuts && options.RequestId.IsEmpty && IsShortage(view.Alarms))
+        reserved = default;
+        var space = member.Space;
+        var cost = StoreCost.Of(command, view);
+        TenantReservation tenant = default;
+        if (space is not null && !tenants.TryReserve(command, options, view, space, out tenant, out var error))
         {
-            return Verdict.Shortage;
+            return new(error is null ? WriteFit.Waits : WriteFit.OverLimit, error);
         }
 
-        TenantReservation tenant = default;
-        var copied = cost - requestCost;
-        var verdict = space is null || tenants.TryReserve(command, options, view, space, out tenant, out error)
-            ? CheckQuota(cost, view.Root, space)
-            : error is null ? Verdict.Waits : Verdict.OverLimit;
-        if (verdict != Verdict.Fits || (copied > 0 && !TryReserve(copied, QuotaBytes - requestCost)))
+        var copiedBytes = cost - requestCost;
+        var fit = CheckQuota(cost, view.Root, space);
+        if (fit == WriteFit.Fits && copiedBytes > 0 && !TryReserve(copiedBytes, QuotaBytes - requestCost))
+        {
+            fit = WriteFit.Waits;
+        }
+
+        if (fit != WriteFit.Fits)
         {
             tenants.Release(tenant);
-            return IsRepeated(options, view) ? Verdict.Fits : verdict == Verdict.Fits ? Verdict.Waits : verdict;
+            return new(fit);
         }
 
         // Only a revert, copy or move has its own bounds. All its values come from the store.
-        if ((options.Bounds is null ? copied : cost) is > 0 and var unsent)
+        var bytesFromStore = options.Bounds is null ? copiedBytes : cost;
+        if (bytesFromStore > 0)
         {
-            tenants.OnCopied(command, options.Caller, unsent);
+            tenants.OnCopied(command, options.Caller, bytesFromStore);
         }
 
-        reserved = new QuotaReservation(copied, tenant);
-        return Verdict.Fits;
+        reserved = new QuotaReservation(copiedBytes, tenant);
+        return new(WriteFit.Fits);
     }
 
-    private Verdict CheckQuota(long cost, StoreRoot root, SpaceMonitor? space)
+    private WriteFit CheckQuota(long cost, StoreRoot root, SpaceMonitor? space)
     {
         var verdict = SpacePolicy.CheckQuota(root, space?.Limits, QuotaBytes, cost);
         if (verdict == QuotaVerdict.Wait)
         {
             space!.OnWaiting(new SpaceRequest(Prefix: null, Resource.Quota, cost));
-            return Verdict.Waits;
+            return WriteFit.Waits;
         }
 
-        return verdict == QuotaVerdict.RaiseAlarm ? Verdict.OverQuota : Verdict.Fits;
+        return verdict == QuotaVerdict.RaiseAlarm ? WriteFit.OverQuota : WriteFit.Fits;
     }
 
     // Reserves quota for a write, if it fits. Earlier reservations always count toward the quota: in _reserved until
@@ -207,24 +189,13 @@ internal sealed class StoreQuota(
         lock (_gate)
         {
             using var view = member.OpenView();
-            var fits = view.Root.SizeBytes + _reserved + bytes < max;
-            _reserved += fits ? bytes : 0;
-            return fits;
-        }
-    }
-
-    private async Task RaiseAlarmAsync(CallOptions options)
-    {
-        var alarm = new Alarm(member.Raft.Self.Value, AlarmKind.NoSpace);
-        using (var view = member.OpenView())
-        {
-            if (view.Alarms.Alarms.Contains(alarm))
+            if (view.Root.SizeBytes + _reserved + bytes >= max)
             {
-                return;
+                return false;
             }
-        }
 
-        var raise = ValidCommand.Create(new AlarmCommand(alarm, IsRaised: true), CommandBounds.Usual).Value;
-        await proposer.ProposeAsync(raise, options with { RequestId = default, WriteId = null, Caller = Caller.Node });
+            _reserved += bytes;
+            return true;
+        }
     }
 }

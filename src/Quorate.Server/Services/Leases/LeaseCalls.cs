@@ -7,11 +7,9 @@ namespace Quorate.Server.Services;
 /// <summary>Implements the lease operations. Any member accepts them, not only the leader.</summary>
 /// <param name="member">Reports the remaining time to live.</param>
 /// <param name="kv">Reads and writes the replicated state.</param>
-/// <param name="proposer">Proposes renewals, which bypass the quota and reservations.</param>
 /// <param name="limits">Counts the leases of each user.</param>
 /// <param name="secondsMin">The shortest time to live: one and a half election timeouts, as in etcd.</param>
-internal sealed class LeaseCalls(
-    IHostedMember member, KvCalls kv, Proposer proposer, UserLimits limits, long secondsMin)
+internal sealed class LeaseCalls(IHostedMember member, KvCalls kv, UserLimits limits, long secondsMin)
 {
     // The maximum TTL, which is the same as in etcd.
     private const long SecondsMax = 9_000_000_000;
@@ -46,9 +44,17 @@ internal sealed class LeaseCalls(
         ReadPacing.Renewals.Enter();
         try
         {
-            return id == 0 ? NoLease
-                : !kv.Validate(new LeaseRenewCommand(id), options).TryGet(out var renewal, out var invalid) ? invalid
-                : Settle(await proposer.ProposeAsync(renewal, options with { WaitsForSpace = true }));
+            if (id == 0)
+            {
+                return NoLease;
+            }
+
+            if (!kv.Validate(new LeaseRenewCommand(id), options).TryGet(out var renewal, out var invalid))
+            {
+                return invalid;
+            }
+
+            return Settle(await kv.Writes.ProposeAsync(renewal, options with { WaitsForSpace = true }));
         }
         finally
         {

@@ -12,7 +12,7 @@ namespace Quorate.Server.Api.Grpc.Direct;
 /// <summary>
 /// The fast path of a write method: common requests need no protobuf message objects, and wait in a single async
 /// method. The general handler serves all other requests. Both paths run the same steps of <see cref="GrpcEdge"/> and
-/// <see cref="KvCalls"/>.
+/// <see cref="WritePipeline"/>.
 /// </summary>
 internal sealed class DirectWrite<TRequest, TResponse>(
     Method<TRequest, TResponse> method, MessageParser<TRequest> parser, Func<TRequest, bool> isBrief,
@@ -25,6 +25,7 @@ internal sealed class DirectWrite<TRequest, TResponse>(
 {
     private readonly MessageParser _parser = parser;
     private readonly GrpcEdge.Rpc _rpc = edge.RpcOf(method);
+    private readonly WritePipeline _writes = store.Writes;
 
     /// <inheritdoc/>
     protected override bool TryStart(Http2Client client, DirectContext call, ReadOnlySpan<byte> message)
@@ -61,11 +62,11 @@ internal sealed class DirectWrite<TRequest, TResponse>(
         try
         {
             await edge.AdmitAsync(call);
-            var admitted = await store.AdmitAsync(command, kv.OptionsOfWrite(context, command));
+            var admitted = await _writes.AdmitAsync(command, kv.OptionsOfWrite(context, command));
             if (admitted.TryGet(out var write, out var failure))
             {
                 // Usually only this step waits. It is cheaper if it does not look for a synchronization context.
-                Respond(request, call, write, await store.SubmitAsync(write).ConfigureAwait(false));
+                Respond(request, call, write, await _writes.SubmitAsync(write).ConfigureAwait(false));
             }
             else
             {
@@ -81,9 +82,9 @@ internal sealed class DirectWrite<TRequest, TResponse>(
 
     private void Respond(RequestBytes request, GrpcEdge.Call call, in AdmittedWrite write, in Node.ProposeOutcome first)
     {
-        if (!store.TryFinish(write, first))
+        if (!_writes.TryFinish(write, first))
         {
-            Continue(request, call, store.FinishAsync(write, first));
+            Continue(request, call, _writes.FinishAsync(write, first));
             return;
         }
 

@@ -1,0 +1,179 @@
+using System.Diagnostics;
+using Quorate.Mvcc;
+using Quorate.Node;
+using Quorate.Raft;
+using static Quorate.Server.Services.AdmissionVerdict;
+
+namespace Quorate.Server.Services;
+
+/// <summary>
+/// The checks that a valid command must pass before it is proposed. They never wait. A step that cannot decide yet
+/// returns what to wait for, and <see cref="WritePipeline"/> resumes at that step after the wait.
+/// </summary>
+/// <param name="member">The local member.</param>
+/// <param name="auth">Authorizes commands.</param>
+/// <param name="authors">Determines the author name to record with a caller's write.</param>
+/// <param name="quota">Reserves space in the store.</param>
+/// <param name="backlog">Rejects writes while apply is far behind.</param>
+internal sealed class WriteAdmission(
+    IHostedMember member, Authorizer auth, Authors authors, StoreQuota quota, Backlog backlog)
+{
+    /// <summary>
+    /// Runs the remaining steps until one rejects the write or needs a wait. A step that has passed is not repeated, so
+    /// space is reserved and charged only once.
+    /// </summary>
+    public AdmissionVerdict Advance(ref AdmissionState write)
+    {
+        for (; write.Step != AdmissionStep.Done; write.Step++)
+        {
+            var verdict = write.Step switch
+            {
+                AdmissionStep.Request => CheckRequest(write),
+                AdmissionStep.Serving => CheckServing(),
+                AdmissionStep.Claims => CheckClaims(write),
+                AdmissionStep.Compares => write.Inputs.IsEmpty ? Admitted : CheckCompares(write),
+                AdmissionStep.Quota => ReserveQuota(ref write),
+                AdmissionStep.Prefetch => write.Inputs.IsEmpty ? Admitted : WaitOnceFor(WaitReason.Prefetch, write),
+                AdmissionStep.Availability => CheckAvailability(),
+                AdmissionStep.Permission => CheckPermission(write),
+                AdmissionStep.Proposal => CreateProposal(ref write),
+                AdmissionStep.Stamps => CheckStamps(write),
+                AdmissionStep.Leader => CheckLeader(write),
+                _ => throw new UnreachableException(),
+            };
+            if (!verdict.IsAdmitted)
+            {
+                return verdict;
+            }
+        }
+
+        return Admitted;
+    }
+
+    // For a step that passes as soon as its wait has ended without an error.
+    private static AdmissionVerdict WaitOnceFor(WaitReason reason, in AdmissionState write) =>
+        write.LastWait == reason ? Admitted : WaitFor(reason);
+
+    private static AdmissionVerdict CheckRequest(in AdmissionState write) => write.Command switch
+    {
+        DeleteRangeCommand { PrevKv: true } when !write.Options.RequestId.IsEmpty => Rejected(Failure.Invalid(
+            "a delete cannot use both a request id and prev_kv, because the deleted values are not kept for retries")),
+
+        // These commands affect all clients, so they need admin access.
+        CompactCommand or AlarmCommand or PolicyCommand or PurgeCommand => WaitOnceFor(WaitReason.AdminAccess, write),
+        _ => Admitted,
+    };
+
+    private AdmissionVerdict CheckServing() => member.CheckServing() is null ? Admitted : WaitFor(WaitReason.Serving);
+
+    // Delays a user's new claim while a command may be revoking those that block it.
+    private AdmissionVerdict CheckClaims(in AdmissionState write) =>
+        write.Command is ClaimCommand && member.Space is { DelaysClaims: true } && !auth.IsRoot(write.Options.Caller)
+            ? WaitFor(WaitReason.ClaimRevocation)
+            : Admitted;
+
+    private AdmissionVerdict CheckCompares(in AdmissionState write)
+    {
+        if (!CompareCost.DependsOnStore(write.Command))
+        {
+            return Admitted;
+        }
+
+        // The result reveals how much data the keys hold, so the caller must be authorized first.
+        var permission = CheckPermission(write);
+        if (!permission.IsAdmitted)
+        {
+            return permission;
+        }
+
+        try
+        {
+            return quota.CheckCompares(write.Command) is { } error ? Rejected(error) : Admitted;
+        }
+        catch (MemberRestartingException restarting)
+        {
+            return Rejected(Failures.Of(restarting));
+        }
+    }
+
+    private AdmissionVerdict ReserveQuota(ref AdmissionState write)
+    {
+        try
+        {
+            var result = quota.Reserve(write.Command, write.Options, out var reserved);
+            if (result.Fit == WriteFit.Fits)
+            {
+                write.Reserved = reserved;
+                return Admitted;
+            }
+
+            write.Shortfall = result;
+            var hasCaughtUp = write.LastWait == WaitReason.LatestSize;
+            return result.Fit switch
+            {
+                WriteFit.Waits => WaitFor(WaitReason.FreeSpace),
+                WriteFit.OverLimit or WriteFit.OverQuota when !hasCaughtUp => WaitFor(WaitReason.LatestSize),
+                _ => WaitFor(WaitReason.QuotaRejection),
+            };
+        }
+        catch (MemberRestartingException restarting)
+        {
+            return Rejected(Failures.Of(restarting));
+        }
+    }
+
+    private AdmissionVerdict CheckAvailability()
+    {
+        // The member may have stopped serving during an earlier wait, and some commands start at this step.
+        var serving = CheckServing();
+        if (!serving.IsAdmitted)
+        {
+            return serving;
+        }
+
+        return member.CheckStall() is { } stall ? Rejected(stall) : Admitted;
+    }
+
+    private AdmissionVerdict CheckPermission(in AdmissionState write) =>
+        auth.Allows(write.Options.Caller, write.Command) ? Admitted : WaitFor(WaitReason.LatestPermissions);
+
+    private AdmissionVerdict CreateProposal(ref AdmissionState write)
+    {
+        var command = write.Command;
+        var options = write.Options;
+
+        // These commands create no revision, so they need no author. Lease renewals must not have one: the author goes
+        // in the command header, and only renewals with empty headers can be batched into one log entry.
+        if (command is not (LeaseRenewCommand or LeaseGrantCommand or AuthCommand or AlarmCommand))
+        {
+            write.Author ??= authors.TryFind(options.Caller);
+            if (write.Author is null)
+            {
+                return WaitFor(WaitReason.Author);
+            }
+        }
+
+        if (backlog.IsTooLongFor(command))
+        {
+            return Rejected(Backlog.Rejection);
+        }
+
+        var parsed = options.WriteId is { } id ? WriteIds.HeadOf(id) : RequestIds.HeadOf(options.RequestId.Span);
+        if (parsed is not { } head)
+        {
+            return Rejected(WriteIds.Invalid);
+        }
+
+        write.Proposal = new Proposal(write.Valid, options, auth.Stamp(head, options.Caller, command), write.Author);
+        return Admitted;
+    }
+
+    private AdmissionVerdict CheckStamps(in AdmissionState write) =>
+        write.Author is not null && member.FeatureLevel is > 0 and < Stamp.FirstLevel
+            ? WaitOnceFor(WaitReason.Stamps, write)
+            : Admitted;
+
+    // If there is still no leader after the wait, the member rejects the proposal.
+    private AdmissionVerdict CheckLeader(in AdmissionState write) =>
+        member.Raft.Leader == NodeId.None ? WaitOnceFor(WaitReason.Leader, write) : Admitted;
+}
