@@ -22,8 +22,11 @@ internal interface IAttempt<TOutcome>
 /// </summary>
 internal sealed class Attempts(IHostedMember member, TimeProvider time, CancellationToken stopping)
 {
+    // Retries for a missing feature stop when the time left is a quarter of the time spent.
+    private const int DeadlineMarginDivisor = 4;
+
     private static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(50);
-    private static readonly TimeSpan LookPause = TimeSpan.FromMilliseconds(5);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(5);
 
     /// <summary>Cancelled when the node begins to shut down.</summary>
     public CancellationToken Stopping => stopping;
@@ -54,7 +57,7 @@ internal sealed class Attempts(IHostedMember member, TimeProvider time, Cancella
         TAttempt attempt, TOutcome outcome, CallOptions options)
         where TAttempt : struct, IAttempt<TOutcome>
     {
-        while (attempt.WasRejected(outcome, out var why) && await MayAskAgainAsync(why, options))
+        while (attempt.WasRejected(outcome, out var why) && await WaitToRetryAsync(why, options))
         {
             outcome = await attempt.OnceAsync(member, options.Deadline.Left);
         }
@@ -88,7 +91,7 @@ internal sealed class Attempts(IHostedMember member, TimeProvider time, Cancella
     /// </summary>
     public async ValueTask<bool> PauseAsync(CallOptions options)
     {
-        await Task.Delay(LookPause, time, options.CallerGone);
+        await Task.Delay(PollInterval, time, options.CallerGone);
         return !options.Deadline.IsOver && !stopping.IsCancellationRequested;
     }
 
@@ -102,10 +105,10 @@ internal sealed class Attempts(IHostedMember member, TimeProvider time, Cancella
 
     // Returns whether to retry. It pauses before a retry to leave time for an election, because the known leader may be
     // down or transferring leadership.
-    private async ValueTask<bool> MayAskAgainAsync(RefusalReason? rejected, CallOptions options)
+    private async ValueTask<bool> WaitToRetryAsync(RefusalReason? rejected, CallOptions options)
     {
         if (options.Wait - options.Deadline.Elapsed <= TimeSpan.Zero
-            || !(MayPass(rejected) || (options.WaitsForSpace && rejected == RefusalReason.Overloaded)))
+            || !(IsTransient(rejected) || (options.WaitsForSpace && rejected == RefusalReason.Overloaded)))
         {
             return false;
         }
@@ -113,7 +116,8 @@ internal sealed class Attempts(IHostedMember member, TimeProvider time, Cancella
         // The request needs a feature that the cluster has not enabled, which can last for a whole rolling upgrade.
         // Stop retrying shortly before the deadline, so that the caller gets that error rather than a timeout with an
         // unknown outcome.
-        if (rejected == RefusalReason.FeatureLevel && options.Deadline.Left <= options.Deadline.Elapsed / 4)
+        if (rejected == RefusalReason.FeatureLevel
+            && options.Deadline.Left <= options.Deadline.Elapsed / DeadlineMarginDivisor)
         {
             return false;
         }
@@ -123,7 +127,7 @@ internal sealed class Attempts(IHostedMember member, TimeProvider time, Cancella
         return !stopping.IsCancellationRequested;
     }
 
-    private static bool MayPass(RefusalReason? rejected) => rejected is null
+    private static bool IsTransient(RefusalReason? rejected) => rejected is null
         or RefusalReason.NoLeader or RefusalReason.NotLeader
         or RefusalReason.Transferring or RefusalReason.Joining
 

@@ -54,10 +54,12 @@ internal sealed class Authors(AdminGuard guard)
     }
 
     private async ValueTask<CallerAuthor> OfForwardedAsync(
-        Caller caller, IPAddress sender, IPAddress client, CancellationToken callerGone) => Find(
-        caller.Credentials.Presented is { IsMember: true } || await guard.IsMemberAsync(sender, callerGone)
-            ? client
-            : sender);
+        Caller caller, IPAddress sender, IPAddress client, CancellationToken callerGone)
+    {
+        var isFromMember = caller.Credentials.Presented is { IsMember: true }
+            || await guard.IsMemberAsync(sender, callerGone);
+        return Find(isFromMember ? client : sender);
+    }
 
     private CallerAuthor Find(object source)
     {

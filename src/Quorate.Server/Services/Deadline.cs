@@ -3,6 +3,10 @@ namespace Quorate.Server.Services;
 /// <summary>A request's deadline. It uses monotonic time, so wall clock changes do not affect it.</summary>
 internal readonly struct Deadline
 {
+    private const int InternalReadRoundTrips = 4;
+    private const int InternalReadSecondsMin = 2;
+    private const int InternalReadSecondsMax = 10;
+
     private readonly TimeProvider _time;
     private readonly long _startedAt;
     private readonly TimeSpan _total;
@@ -44,5 +48,6 @@ internal readonly struct Deadline
     /// trips and may wait for an earlier one, and a round trip is shorter than the election timeout.
     /// </summary>
     public static TimeSpan ForInternalRead(TimeSpan electionTimeout) =>
-        TimeSpan.FromSeconds(Math.Clamp(4 * electionTimeout.TotalSeconds, 2, 10));
+        TimeSpan.FromSeconds(Math.Clamp(
+            InternalReadRoundTrips * electionTimeout.TotalSeconds, InternalReadSecondsMin, InternalReadSecondsMax));
 }

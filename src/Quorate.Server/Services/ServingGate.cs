@@ -68,7 +68,8 @@ internal static class ServingGate
         using var either = CancellationTokenSource.CreateLinkedTokenSource(options.CallerGone, stopping);
         try
         {
-            if (LimitOf(member, options) is var limit && limit > TimeSpan.Zero)
+            var limit = LimitOf(member, options);
+            if (limit > TimeSpan.Zero)
             {
                 await member.SeesAsync(_ => member.CatchUp == CatchUp.Done || member.HasLeft, limit, either.Token);
             }

@@ -22,12 +22,12 @@ internal sealed class TimeoutCauses(IHostedMember member, MemberOptions settings
         }
 
         var isLost = raft.Role == RaftRole.Leader
-            ? !IsQuorumHeard(raft, waited)
+            ? !HasHeardFromQuorum(raft, waited)
             : raft.Leader != NodeId.None && raft.TicksSinceLeader > Math.Min(waited, settings.ElectionTicks);
         return isLost ? TimeoutCause.ConnectionLost : TimeoutCause.Unknown;
     }
 
-    private static bool IsQuorumHeard(RaftStatus raft, int waited)
+    private static bool HasHeardFromQuorum(RaftStatus raft, int waited)
     {
         var heard = raft.Followers.Count(follower => (uint)follower.TicksSinceContact < (uint)waited);
         return 2 * (heard + 1) > raft.Followers.Count + 1;

@@ -11,6 +11,7 @@ namespace Quorate.Server.Services;
 internal sealed record KeySearch(string Text, bool InValues = false, bool WithDeleted = false)
 {
     private const long BytesMax = 16 << 20;
+    private const int VisitsPerYield = 1024;
 
     /// <summary>The most keys that one page visits, including deleted ones.</summary>
     public int VisitsMax { get; init; } = 100_000;
@@ -42,7 +43,7 @@ internal sealed record KeySearch(string Text, bool InValues = false, bool WithDe
             }
 
             previous = latest.Key;
-            if (++visits % 1024 == 0)
+            if (++visits % VisitsPerYield == 0)
             {
                 ReadPacing.Yield();
             }

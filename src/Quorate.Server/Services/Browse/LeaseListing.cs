@@ -30,10 +30,15 @@ internal sealed class LeaseListing(ReadView view, UserPermissions user, Func<Lea
     }
 
     /// <summary>One lease and a page of its keys.</summary>
-    public LeasePage Find(long id, byte[] cursor, int limit) =>
-        view.Leases.TryGet(id, out var lease) && IsVisible(lease)
-            ? new LeasePage(view.Revision, [Summarize(lease, cursor, limit)], Count: 1, Next: null)
-            : new LeasePage(view.Revision, [], Count: 0, Next: null);
+    public LeasePage Find(long id, byte[] cursor, int limit)
+    {
+        if (!view.Leases.TryGet(id, out var lease) || !IsVisible(lease))
+        {
+            return new LeasePage(view.Revision, [], Count: 0, Next: null);
+        }
+
+        return new LeasePage(view.Revision, [Summarize(lease, cursor, limit)], Count: 1, Next: null);
+    }
 
     private bool IsVisible(Lease lease) => user.IsRoot
         || (_leased.FindFirst(lease.Id, []) is not null && CommandPolicy.CanReadLease(user, lease.Id, view));

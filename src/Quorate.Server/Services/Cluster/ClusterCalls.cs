@@ -210,7 +210,8 @@ internal sealed class ClusterCalls(
             return rejected;
         }
 
-        if (member.Status is var status && status.Find(target) is { } info && !status.Raft.Config.IsVoter(target))
+        var status = member.Status;
+        if (status.Find(target) is { } info && !status.Raft.Config.IsVoter(target))
         {
             return Failures.OfNoVoter(info);
         }
@@ -235,8 +236,13 @@ internal sealed class ClusterCalls(
 
         if (await member.ForceElectionAsync(options.Deadline.Left) is { } reason)
         {
-            return reason == TransferRefusal.NotAVoter && member.Status is var status
-                && status.Find(status.Raft.Self) is { } self && status.Raft.Config.IsLearner(self.Id)
+            if (reason != TransferRefusal.NotAVoter)
+            {
+                return Failures.Of(reason);
+            }
+
+            var status = member.Status;
+            return status.Find(status.Raft.Self) is { } self && status.Raft.Config.IsLearner(self.Id)
                 ? Failures.OfNoVoter(self)
                 : Failures.Of(reason);
         }
@@ -246,10 +252,15 @@ internal sealed class ClusterCalls(
     }
 
     /// <summary>Resets this node to the unconfigured state, in which it waits to be added to a cluster.</summary>
-    public async ValueTask<Failure?> BecomeUnconfiguredAsync(CallOptions options) =>
-        await auth.AuthorizeAsync(options.Caller, Access.Admin, options.CallerGone) is { } rejected
-            ? rejected
-            : Failures.Of(await member.BecomeUnconfiguredAsync());
+    public async ValueTask<Failure?> BecomeUnconfiguredAsync(CallOptions options)
+    {
+        if (await auth.AuthorizeAsync(options.Caller, Access.Admin, options.CallerGone) is { } rejected)
+        {
+            return rejected;
+        }
+
+        return Failures.Of(await member.BecomeUnconfiguredAsync());
+    }
 
     /// <summary>Returns an error if a stop request names a different member or cluster, and otherwise null.</summary>
     public Failure? Validate(StopOrder order)

@@ -58,10 +58,18 @@ internal sealed class ReconfigCalls(
     /// <summary>Removes a member permanently.</summary>
     public async ValueTask<Outcome<MemberStatus>> RemoveAsync(NodeId id, CallOptions options)
     {
-        var rejected = await cluster.AuthorizeChangeAsync(Access.Admin, options)
-            ?? (limits.StrictReconfigCheck ? ReconfigRules.CheckRemoval(member.Status, id) : null)
-            ?? Failures.Of(await member.ChangeAsync(new MemberChange.Remove(id), force: false, options.Deadline.Left));
-        if (rejected is not null)
+        if (await cluster.AuthorizeChangeAsync(Access.Admin, options) is { } denial)
+        {
+            return denial;
+        }
+
+        if (limits.StrictReconfigCheck && ReconfigRules.CheckRemoval(member.Status, id) is { } unsafeRemoval)
+        {
+            return unsafeRemoval;
+        }
+
+        var outcome = await member.ChangeAsync(new MemberChange.Remove(id), force: false, options.Deadline.Left);
+        if (Failures.Of(outcome) is { } rejected)
         {
             return rejected;
         }
@@ -119,14 +127,27 @@ internal sealed class ReconfigCalls(
         }
 
         var outcome = await cluster.TransferAsync(target, options);
-        return outcome.Rejected is not null || await member.SeesAsync(status => status.Raft.Leader == target, options)
-            ? outcome
-            : Failures.Of(TransferRefusal.UnderWay);
+        if (outcome.Rejected is not null)
+        {
+            return outcome;
+        }
+
+        var isTargetLeader = await member.SeesAsync(status => status.Raft.Leader == target, options);
+        return isTargetLeader ? outcome : Failures.Of(TransferRefusal.UnderWay);
     }
 
-    private static Failure? CheckUrls(MemberChange change, string[] urls) =>
-        change.FindFault() is { } fault ? Reject(Invalid, fault)
-        : urls.Any(static url => url.EndsWith('/')) ? Reject(Invalid,
-        "a peer URL must end with a port, without a trailing slash")
-        : null;
+    private static Failure? CheckUrls(MemberChange change, string[] urls)
+    {
+        if (change.FindFault() is { } fault)
+        {
+            return Reject(Invalid, fault);
+        }
+
+        if (urls.Any(static url => url.EndsWith('/')))
+        {
+            return Reject(Invalid, "a peer URL must end with a port, without a trailing slash");
+        }
+
+        return null;
+    }
 }

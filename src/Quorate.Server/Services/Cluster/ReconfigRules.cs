@@ -22,10 +22,18 @@ internal static class ReconfigRules
     {
         // Skip the checks for a single voter, or a one-node cluster could never grow.
         var voters = VotersOf(status);
-        return voters.Count <= 1
-            ? null
-            : (isLearner ? null : CheckStarted(voters, voters.Count + 1))
-                ?? CheckConnected(status, voters, voters.Count + 1);
+        if (voters.Count <= 1)
+        {
+            return null;
+        }
+
+        var newSize = voters.Count + 1;
+        if (!isLearner && CheckStarted(voters, newSize) is { } tooFewStarted)
+        {
+            return tooFewStarted;
+        }
+
+        return CheckConnected(status, voters, newSize);
     }
 
     /// <summary>Returns an error unless a majority would be started and connected after removing a member.</summary>
@@ -60,15 +68,27 @@ internal static class ReconfigRules
     private static bool IsConnected(MemberStatus status, MemberInfo member) =>
         !member.IsAnnounced && status.Away.All(away => away.Id != member.Id);
 
-    private static Failure? CheckStarted(List<MemberInfo> voters, int size) =>
-        voters.Count(static voter => !voter.IsAnnounced) is var started && started > size / 2
-            ? null
-            : Reject(TooFewStarted, $"only {started} of {size} voters would be started, which is not a majority");
+    private static Failure? CheckStarted(List<MemberInfo> voters, int size)
+    {
+        var started = voters.Count(static voter => !voter.IsAnnounced);
+        if (started > size / 2)
+        {
+            return null;
+        }
 
-    private static Failure? CheckConnected(MemberStatus status, List<MemberInfo> voters, int size) =>
-        voters.Count(voter => IsConnected(status, voter)) is var connected && connected > size / 2
-            ? null
-            : Reject(
-                WouldLoseQuorum,
-                $"only {connected} of {size} voters would be connected: bring the others back first, or remove them");
+        return Reject(TooFewStarted, $"only {started} of {size} voters would be started, which is not a majority");
+    }
+
+    private static Failure? CheckConnected(MemberStatus status, List<MemberInfo> voters, int size)
+    {
+        var connected = voters.Count(voter => IsConnected(status, voter));
+        if (connected > size / 2)
+        {
+            return null;
+        }
+
+        return Reject(
+            WouldLoseQuorum,
+            $"only {connected} of {size} voters would be connected: bring the others back first, or remove them");
+    }
 }

@@ -26,7 +26,14 @@ internal sealed class HistoryCalls(IHostedMember member, KvCalls kv, TimeProvide
     public const int Copies = 3;
 
     /// <summary>The time from which a point such as "10m ago" counts back.</summary>
-    public long NowMs => member.ClusterTimeMs is > 0 and var ms ? ms : time.GetUtcNow().ToUnixTimeMilliseconds();
+    public long NowMs
+    {
+        get
+        {
+            var clusterMs = member.ClusterTimeMs;
+            return clusterMs > 0 ? clusterMs : time.GetUtcNow().ToUnixTimeMilliseconds();
+        }
+    }
 
     /// <summary>Reads a page of changes.</summary>
     /// <param name="query">The keys, revisions and filters that select the changes.</param>

@@ -25,15 +25,35 @@ internal static class HistoryFailures
             with
         { HarmlessToRepeat = true };
 
-    public static Failure? Validate(KeySpan keys) =>
-        keys.Key.IsEmpty ? Failure.Invalid("the key must not be empty")
-        : keys.Contains(keys.Key.Span) ? null
-        : Failure.Invalid("the end of the range must come after its start");
+    public static Failure? Validate(KeySpan keys)
+    {
+        if (keys.Key.IsEmpty)
+        {
+            return Failure.Invalid("the key must not be empty");
+        }
 
-    public static Failure? Validate(HistoryQuery query) =>
-        query.Limit < 0 || query.LimitPerRevision < 0 ? Failure.Invalid("a limit must not be negative")
-        : query.From?.IsValid == false || !query.To.IsValid ? InvalidPoint
-        : Validate(query.Keys);
+        if (!keys.Contains(keys.Key.Span))
+        {
+            return Failure.Invalid("the end of the range must come after its start");
+        }
+
+        return null;
+    }
+
+    public static Failure? Validate(HistoryQuery query)
+    {
+        if (query.Limit < 0 || query.LimitPerRevision < 0)
+        {
+            return Failure.Invalid("a limit must not be negative");
+        }
+
+        if (query.From?.IsValid == false || !query.To.IsValid)
+        {
+            return InvalidPoint;
+        }
+
+        return Validate(query.Keys);
+    }
 
     public static Failure? Validate(KeyEdit edit) => edit switch
     {
@@ -49,10 +69,20 @@ internal static class HistoryFailures
             ?? Validate(edit.Rules, edit.Reads is [] ? [KeyEdit.AllKeys] : edit.Reads),
     };
 
-    public static Failure? Validate(IReadOnlyList<PlannedKey> keys) =>
-        keys.Count > EditPlan.KeysMax ? Failure.Invalid($"at most {EditPlan.KeysMax} keys can be classified at once")
-        : keys.Any(static one => one.Key.IsEmpty) ? Failure.Invalid("the key must not be empty")
-        : null;
+    public static Failure? Validate(IReadOnlyList<PlannedKey> keys)
+    {
+        if (keys.Count > EditPlan.KeysMax)
+        {
+            return Failure.Invalid($"at most {EditPlan.KeysMax} keys can be classified at once");
+        }
+
+        if (keys.Any(static one => one.Key.IsEmpty))
+        {
+            return Failure.Invalid("the key must not be empty");
+        }
+
+        return null;
+    }
 
     public static (string Code, string Message) Describe(EditWarning warning) => warning.Kind switch
     {
@@ -123,14 +153,25 @@ internal static class HistoryFailures
             + $"each to {EditPlan.BytesMax >> 20} MiB; nothing was written; do it in parts, with longer prefixes"),
     };
 
-    private static Failure? Validate(EditRules rules, KeySpan[] scope) =>
-        rules.Listed.Length > EditPlan.KeysMax
-            ? Failure.Invalid($"at most {EditPlan.KeysMax} keys and prefixes can be excluded or selected")
-        : rules.Listed.Any(static span => span.Key.IsEmpty)
-            ? Failure.Invalid("an excluded or selected key must not be empty")
-        : rules.FindStray(scope) is { } stray
-            ? Failure.Invalid($"{Quote(stray.Key.Span)} is outside the keys to edit; give the full key or prefix")
-        : null;
+    private static Failure? Validate(EditRules rules, KeySpan[] scope)
+    {
+        if (rules.Listed.Length > EditPlan.KeysMax)
+        {
+            return Failure.Invalid($"at most {EditPlan.KeysMax} keys and prefixes can be excluded or selected");
+        }
+
+        if (rules.Listed.Any(static span => span.Key.IsEmpty))
+        {
+            return Failure.Invalid("an excluded or selected key must not be empty");
+        }
+
+        if (rules.FindStray(scope) is { } stray)
+        {
+            return Failure.Invalid($"{Quote(stray.Key.Span)} is outside the keys to edit; give the full key or prefix");
+        }
+
+        return null;
+    }
 
     private static Failure NotAllKept(HistoryFault fault)
     {

@@ -38,9 +38,12 @@ internal static class HistoryRead
                 return error;
             }
 
-            return options.Memory is { } memory && !await memory.ReserveAsync(copy.Bytes, options.CallerGone)
-                ? memory.Reject()
-                : await context.Values.RunAsync(isCold, copy, static Outcome<T> (copy) => copy.Run(), options);
+            if (options.Memory is { } memory && !await memory.ReserveAsync(copy.Bytes, options.CallerGone))
+            {
+                return memory.Reject();
+            }
+
+            return await context.Values.RunAsync(isCold, copy, static Outcome<T> (copy) => copy.Run(), options);
         }
     }
 }

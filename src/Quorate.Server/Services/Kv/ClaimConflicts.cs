@@ -16,13 +16,15 @@ internal sealed class ClaimConflicts(Authorizer auth, Attempts attempts, WritePi
         while (outcome.Rejected?.Result is { Claims: { } claims } result)
         {
             var blocking = await FindRevocableAsync(proposal.Valid.Command, result.Error, claims, options);
-            if (blocking.Count > 0 && (!await RevokeAsync(blocking, options) || options.Deadline.IsOver))
+            if (blocking.Count > 0)
             {
-                return Failures.Of(RefusalReason.Overloaded);
+                var hasRevoked = await RevokeAsync(blocking, options);
+                if (!hasRevoked || options.Deadline.IsOver)
+                {
+                    return Failures.Of(RefusalReason.Overloaded);
+                }
             }
-
-            if (blocking.Count == 0
-                && (result.Error != ApplyError.Reserved || !await WaitForChangeAsync(claims, options)))
+            else if (result.Error != ApplyError.Reserved || !await WaitForChangeAsync(claims, options))
             {
                 break;
             }

@@ -16,20 +16,32 @@ internal readonly struct KeyRead(byte[] key) : IRead<Found>
         ReadCosts.Of(view, options, new RangeQuery(key));
 
     /// <inheritdoc/>
-    public ValueTask<Outcome<Found>> RunAsync(ReadContext context) =>
-        ResidentGet.TryCopy(context.View, key, out var kv, out var miss)
-            ? new(new Found(kv.HasValue, kv.GetValueOrDefault(), context.At))
-        : miss == ResidentGet.Miss.Cold || context.View.IsCold(new RangeQuery(key)) ? RunColdAsync(context)
-        : CopyAsync(context, isCold: false);
+    public ValueTask<Outcome<Found>> RunAsync(ReadContext context)
+    {
+        if (ResidentGet.TryCopy(context.View, key, out var kv, out var miss))
+        {
+            return new(new Found(kv.HasValue, kv.GetValueOrDefault(), context.At));
+        }
+
+        if (miss == ResidentGet.Miss.Cold || context.View.IsCold(new RangeQuery(key)))
+        {
+            return RunColdAsync(context);
+        }
+
+        return CopyAsync(context, isCold: false);
+    }
 
     // Reserves memory before reading the value from disk. Disk threads can copy values faster than responses are built,
     // so the copies would otherwise pile up.
     private async ValueTask<Outcome<Found>> RunColdAsync(ReadContext context)
     {
         var length = context.View.History.Latest(key)?.ValueLength ?? 0;
-        return await context.Values.ReserveAsync(length, context.Options) is { } rejection
-            ? rejection
-            : await CopyAsync(context, isCold: true);
+        if (await context.Values.ReserveAsync(length, context.Options) is { } rejection)
+        {
+            return rejection;
+        }
+
+        return await CopyAsync(context, isCold: true);
     }
 
     private ValueTask<Outcome<Found>> CopyAsync(ReadContext context, bool isCold) => context.Values.RunAsync(

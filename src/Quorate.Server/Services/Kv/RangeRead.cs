@@ -38,9 +38,12 @@ internal readonly struct RangeRead(RangeQuery query, IResponseSink sink) : IRead
     public ValueTask<Outcome<RangeResult>> RunAsync(ReadContext context)
     {
         context.Options.CallerGone.ThrowIfCancellationRequested();
-        return ResidentGet.TryRead(context.View, query, sink, out var miss) is { } got
-            ? new(got)
-            : FillAsync(context, isKnownCold: miss == ResidentGet.Miss.Cold);
+        if (ResidentGet.TryRead(context.View, query, sink, out var miss) is { } result)
+        {
+            return new(result);
+        }
+
+        return FillAsync(context, isKnownCold: miss == ResidentGet.Miss.Cold);
     }
 
     private ValueTask<Outcome<RangeResult>> FillAsync(in ReadContext context, bool isKnownCold) =>

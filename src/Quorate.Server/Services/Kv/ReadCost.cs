@@ -21,10 +21,20 @@ internal enum ReadCost
 internal static class ReadCosts
 {
     /// <summary>The cost of running all these queries.</summary>
-    public static ReadCost Of(ReadView view, CallOptions options, params ReadOnlySpan<RangeQuery> queries) =>
-        options.IsFromNetwork && RangeCost.IsHigh(view, queries) ? ReadCost.Expensive
-        : options.Unsent is { AreMany: true } && !IsSmall(view, queries) ? ReadCost.Large
-        : ReadCost.Low;
+    public static ReadCost Of(ReadView view, CallOptions options, params ReadOnlySpan<RangeQuery> queries)
+    {
+        if (options.IsFromNetwork && RangeCost.IsHigh(view, queries))
+        {
+            return ReadCost.Expensive;
+        }
+
+        if (options.Unsent is { AreMany: true } && !IsSmall(view, queries))
+        {
+            return ReadCost.Large;
+        }
+
+        return ReadCost.Low;
+    }
 
     private static bool IsSmall(ReadView view, ReadOnlySpan<RangeQuery> queries)
     {

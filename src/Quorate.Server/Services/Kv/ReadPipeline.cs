@@ -51,13 +51,19 @@ internal sealed class ReadPipeline(
             {
                 // A lagging follower may have denied the read because of outdated permissions. Catch up with the leader
                 // and authorize again, but only once.
-                error = hasCaughtUp ? error : await auth.AuthorizeAsync(options.Caller, read.Needed);
+                if (hasCaughtUp)
+                {
+                    return error;
+                }
+
+                error = await auth.AuthorizeAsync(options.Caller, read.Needed);
                 hasCaughtUp = true;
             }
             else if (!hasTurn && CloseIfQueued<TRead, T>(read, view, ref options))
             {
                 error = await WaitForTurnAsync(options);
-                (hasTurn, options) = (true, options with { IsLarge = true });
+                hasTurn = true;
+                options = options with { IsLarge = true };
             }
             else
             {
@@ -77,19 +83,39 @@ internal sealed class ReadPipeline(
     /// Requests a read index, unless the read needs none. This is the first step of <see cref="ReadAsync"/>, and
     /// usually the only one that waits.
     /// </summary>
-    public ValueTask<ReadOutcome> RequestReadIndexAsync(CallOptions options) =>
-        options.Level == ReadLevel.Stale || options.IsConfirmed ? new(Confirmed)
-        : member.CheckStall() is not null ? new(Skipped)
-        : attempts.FirstAsync<ReadIndexRequest, ReadOutcome>(default, options);
+    public ValueTask<ReadOutcome> RequestReadIndexAsync(CallOptions options)
+    {
+        if (options.Level == ReadLevel.Stale || options.IsConfirmed)
+        {
+            return new(Confirmed);
+        }
+
+        if (member.CheckStall() is not null)
+        {
+            return new(Skipped);
+        }
+
+        return attempts.FirstAsync<ReadIndexRequest, ReadOutcome>(default, options);
+    }
 
     /// <summary>
     /// The second step: repeats a rejected read index request, and counts the read. Returns null if this member's state
     /// is now recent enough, and otherwise the error.
     /// </summary>
-    public ValueTask<Failure?> ConfirmAsync(in ReadOutcome readIndex, in KeySpan keys, CallOptions options) =>
-        options.IsConfirmed ? default
-        : readIndex.Confirmed ? new(RecordConfirmation(readIndex, keys, options))
-        : RetryReadIndexAsync(readIndex, keys, options);
+    public ValueTask<Failure?> ConfirmAsync(in ReadOutcome readIndex, in KeySpan keys, CallOptions options)
+    {
+        if (options.IsConfirmed)
+        {
+            return default;
+        }
+
+        if (readIndex.Confirmed)
+        {
+            return new(RecordConfirmation(readIndex, keys, options));
+        }
+
+        return RetryReadIndexAsync(readIndex, keys, options);
+    }
 
     /// <summary>
     /// The remaining steps for a confirmed get of one value that is in memory. Returns null if the get would wait or
@@ -158,9 +184,16 @@ internal sealed class ReadPipeline(
         }
     }
 
-    private async ValueTask<Failure?> RetryReadIndexAsync(ReadOutcome first, KeySpan keys, CallOptions options) =>
-        member.CheckStall()
-        ?? RecordConfirmation(await attempts.SettleAsync(default(ReadIndexRequest), first, options), keys, options);
+    private async ValueTask<Failure?> RetryReadIndexAsync(ReadOutcome first, KeySpan keys, CallOptions options)
+    {
+        if (member.CheckStall() is { } stall)
+        {
+            return stall;
+        }
+
+        var outcome = await attempts.SettleAsync(default(ReadIndexRequest), first, options);
+        return RecordConfirmation(outcome, keys, options);
+    }
 
     private Failure? RecordConfirmation(in ReadOutcome outcome, in KeySpan keys, CallOptions options)
     {

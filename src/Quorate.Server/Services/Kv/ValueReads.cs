@@ -59,7 +59,7 @@ internal sealed class ValueReads(WorkScheduler scheduler, TimeProvider time, ILo
         }
 
         var (rejection, budget) = (memory.Reject(wasApplied), memory.Account.Budget.Limit);
-        if (bytes > memory.MaxBytes && IsLogDue(ref _sizeLoggedAt))
+        if (bytes > memory.MaxBytes && TryClaimLog(ref _sizeLoggedAt))
         {
             logger.ResponseTooLarge(options.Caller.ToString(), budget);
         }
@@ -119,7 +119,7 @@ internal sealed class ValueReads(WorkScheduler scheduler, TimeProvider time, ILo
             return Failures.DamagedValue;
         }
 
-        if (IsLogDue(ref _errorLoggedAt))
+        if (TryClaimLog(ref _errorLoggedAt))
         {
             logger.ValueNotRead((fault.InnerException as StorageException ?? fault).Message);
         }
@@ -168,7 +168,14 @@ internal sealed class ValueReads(WorkScheduler scheduler, TimeProvider time, ILo
         }
     }
 
-    private bool IsLogDue(ref long loggedAt) =>
-        Volatile.Read(ref loggedAt) is var last && (last == 0 || time.GetElapsedTime(last) >= LogInterval)
-        && Interlocked.CompareExchange(ref loggedAt, time.GetTimestamp(), last) == last;
+    private bool TryClaimLog(ref long loggedAt)
+    {
+        var last = Volatile.Read(ref loggedAt);
+        if (last != 0 && time.GetElapsedTime(last) < LogInterval)
+        {
+            return false;
+        }
+
+        return Interlocked.CompareExchange(ref loggedAt, time.GetTimestamp(), last) == last;
+    }
 }

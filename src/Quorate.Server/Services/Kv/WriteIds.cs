@@ -9,6 +9,7 @@ internal static class WriteIds
     /// <summary>The gRPC metadata that carries the id.</summary>
     public const string Header = "quorate-write-id";
 
+    private const int Parts = 3;
     private const int Digits = 16;
     private const long NotAvailableYet = -1;
 
@@ -26,11 +27,23 @@ internal static class WriteIds
     }
 
     /// <summary>The command header for an id, or null if the id is invalid.</summary>
-    public static CommandHead? HeadOf(string id) =>
-        id.Length == 3 * Digits && (Part(id, 0), Part(id, 1), Part(id, 2)) is var (slot, sequence, floor)
-        && slot > 0 && sequence > 0 && floor > 0
-            ? new CommandHead(Session: slot, Request: sequence) { Floor = floor }
-            : null;
+    public static CommandHead? HeadOf(string id)
+    {
+        if (id.Length != Parts * Digits)
+        {
+            return null;
+        }
+
+        var slot = Part(id, 0);
+        var sequence = Part(id, 1);
+        var floor = Part(id, 2);
+        if (slot == 0 || sequence == 0 || floor == 0)
+        {
+            return null;
+        }
+
+        return new CommandHead(Session: slot, Request: sequence) { Floor = floor };
+    }
 
     private static ulong Part(string id, int at) =>
         ulong.TryParse(id.AsSpan(at * Digits, Digits), NumberStyles.AllowHexSpecifier, null, out var part) ? part : 0;

@@ -32,9 +32,9 @@ internal sealed class LeaseCalls(IHostedMember member, KvCalls kv, UserLimits li
             return new Failure(FailureCode.LeaseTooLong, $"the TTL of a lease is at most {SecondsMax} seconds");
         }
 
-        var chosen = id != 0 ? id : (long)((Interlocked.Increment(ref _lastId) << 2) >> 1) | 1;
+        var chosen = id != 0 ? id : NextId();
         var grant = new LeaseGrantCommand(chosen, Math.Max(seconds, secondsMin));
-        return Settle(await limits.GrantAsync(kv, grant, options));
+        return ToLease(await limits.GrantAsync(kv, grant, options));
     }
 
     /// <summary>Restarts the time to live of a lease.</summary>
@@ -54,7 +54,7 @@ internal sealed class LeaseCalls(IHostedMember member, KvCalls kv, UserLimits li
                 return invalid;
             }
 
-            return Settle(await kv.Writes.ProposeAsync(renewal, options with { WaitsForSpace = true }));
+            return ToLease(await kv.Writes.ProposeAsync(renewal, options with { WaitsForSpace = true }));
         }
         finally
         {
@@ -122,10 +122,18 @@ internal sealed class LeaseCalls(IHostedMember member, KvCalls kv, UserLimits li
         return ([.. found.OrderBy(static each => (each.SecondsLeft, each.Lease.RenewedAt))], at);
     }
 
-    private static Outcome<LeaseFound> Settle(in Outcome<ApplyResult> outcome) =>
-        outcome.TryGet(out var done, out var rejected)
-            ? new LeaseFound(done.Lease, done.Lease.TimeToLive, done.Revision)
-            : rejected;
+    private static Outcome<LeaseFound> ToLease(in Outcome<ApplyResult> outcome)
+    {
+        if (!outcome.TryGet(out var done, out var rejected))
+        {
+            return rejected;
+        }
+
+        return new LeaseFound(done.Lease, done.Lease.TimeToLive, done.Revision);
+    }
+
+    // Doubles the counter, clears the sign bit and sets the lowest bit, so that an id is always positive.
+    private long NextId() => (long)((Interlocked.Increment(ref _lastId) << 2) >> 1) | 1;
 
     private LeaseFound FindLeft(in Lease lease, Revision at) =>
         new(lease, Math.Max(0, member.SecondsLeft(lease)), at);

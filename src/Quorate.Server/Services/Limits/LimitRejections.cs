@@ -18,7 +18,13 @@ internal sealed class LimitRejections(LoadTracker load)
     /// </summary>
     public Failure Count(Caller caller, Failure failure)
     {
-        if (failure.Code == FailureCode.LimitExceeded && Array.IndexOf(Limits, failure.Reason) is >= 0 and var at)
+        if (failure.Code != FailureCode.LimitExceeded)
+        {
+            return failure;
+        }
+
+        var at = Array.IndexOf(Limits, failure.Reason);
+        if (at >= 0)
         {
             Interlocked.Increment(ref _counts[at]);
             load.Record(caller, new Cost(Rejected: 1));

@@ -12,6 +12,9 @@ namespace Quorate.Server.Services;
 /// <param name="bytes">Zeroed space for two numbers per account: its storage and its memory.</param>
 internal ref struct TenantCharges(SpaceBudget budget, ReadView view, bool isUserLimited, Span<long> bytes)
 {
+    /// <summary>Each account has a counter for storage, followed by one for memory.</summary>
+    public const int CountersPerAccount = 2;
+
     private readonly Span<long> _bytes = bytes;
 
     /// <summary>The account with the largest charge; null if the command is subject to no policy.</summary>
@@ -56,6 +59,8 @@ internal ref struct TenantCharges(SpaceBudget budget, ReadView view, bool isUser
         }
     }
 
+    private static int IndexOf(int account) => CountersPerAccount * (account + 1);
+
     private void Add(IReadOnlyList<TxnOperation> operations)
     {
         foreach (var operation in operations.ToSpan())
@@ -84,9 +89,15 @@ internal ref struct TenantCharges(SpaceBudget budget, ReadView view, bool isUser
             return;
         }
 
-        var at = 2 * (account + 1);
-        (Total, _bytes[at], _bytes[at + 1]) = (Total + stored, _bytes[at] + stored, _bytes[at + 1] + inMemory);
-        Account = Account is { } largest && _bytes[2 * (largest + 1)] >= _bytes[at] ? largest : account;
+        var at = IndexOf(account);
+        Total += stored;
+        _bytes[at] += stored;
+        _bytes[at + 1] += inMemory;
+        if (Account is not { } largest || _bytes[at] > _bytes[IndexOf(largest)])
+        {
+            Account = account;
+        }
+
         Exceeded ??= Check(budget.Storage, account, _bytes[at]) ?? Check(budget.Memory, account, _bytes[at + 1]);
     }
 

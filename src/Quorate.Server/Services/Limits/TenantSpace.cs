@@ -35,22 +35,29 @@ internal sealed class TenantSpace(UserRules users, LimitRejections rejections, L
         Command command, CallOptions options, ReadView view, SpaceMonitor space, out TenantReservation reserved,
         out Failure? error)
     {
-        (reserved, error) = (default, null);
-        var (root, user) = (view.Root, users.Find(options.Caller));
+        reserved = default;
+        error = null;
+        var root = view.Root;
+        var user = users.Find(options.Caller);
         if (user is null && !root.Tables.Policies.HasLimits)
         {
             return true;
         }
 
         var budget = space.BudgetOf(root);
-        Span<long> bytes = stackalloc long[2 * (budget.Policies.Prefixes.Length + 1)];
+        Span<long> bytes = stackalloc long[TenantCharges.CountersPerAccount * (budget.Policies.Prefixes.Length + 1)];
         bytes.Clear();
         var charges = new TenantCharges(budget, view, isUserLimited: user is not null, bytes);
         charges.Add(command);
         if (charges.Exceeded is not { } exceeded)
         {
+            if (charges.Account is not { } account)
+            {
+                return true;
+            }
+
             var weight = int.CreateSaturating(charges.Total + (charges.CopiesValue ? CopiedValueBytes : 0));
-            return charges.Account is not { } account || TryEnter(new(account, weight), budget, out reserved);
+            return TryEnter(new(account, weight), budget, out reserved);
         }
 
         if (view.Alarms.StopsPuts)
@@ -63,8 +70,7 @@ internal sealed class TenantSpace(UserRules users, LimitRejections rejections, L
             // For a write with an id, clients take this error as proof that no attempt has succeeded.
             error = PolicyText.FailureOf(limit);
         }
-        else if (SpacePolicy.Admit(budget, exceeded) is var verdict and not SpaceVerdict.Reject
-            && (verdict == SpaceVerdict.Wait || options.Deadline.Elapsed < BriefWait))
+        else if (MayWait(SpacePolicy.Admit(budget, exceeded), options))
         {
             space.OnWaiting(exceeded);
         }
@@ -105,15 +111,28 @@ internal sealed class TenantSpace(UserRules users, LimitRejections rejections, L
         load.Record(caller, new Cost(Bytes: bytes));
     }
 
+    private static bool MayWait(SpaceVerdict verdict, CallOptions options) => verdict switch
+    {
+        SpaceVerdict.Reject => false,
+        SpaceVerdict.Wait => true,
+        _ => options.Deadline.Elapsed < BriefWait,
+    };
+
     private bool TryEnter(TenantReservation write, SpaceBudget budget, out TenantReservation reserved)
     {
         var own = Interlocked.Add(ref _inFlight[write.Account + 1], write.Bytes);
         var all = Interlocked.Add(ref _allInFlight, write.Bytes);
         var fits = own == write.Bytes
             || (all <= budget.Storage.Capacity / WindowShare && own <= budget.Storage.FreeBytesOf(write.Account));
-        reserved = fits ? write : default;
-        Release(fits ? default : write);
-        return fits;
+        if (!fits)
+        {
+            Release(write);
+            reserved = default;
+            return false;
+        }
+
+        reserved = write;
+        return true;
     }
 
     private async Task ReleaseLaterAsync(TenantReservation reserved)

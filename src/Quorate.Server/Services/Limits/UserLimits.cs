@@ -90,7 +90,9 @@ internal sealed class UserLimits(
         }
         finally
         {
-            if (_leases.End(name, failed == Effect.NotDone ? 0 : grant.Id, failed is null ? default : GrantDoubt))
+            var possibleLease = failed == Effect.NotDone ? 0 : grant.Id;
+            var needsSweep = _leases.End(name, possibleLease, failed is null ? default : GrantDoubt);
+            if (needsSweep)
             {
                 reads.Values.Scheduler.Queue(WorkKind.Read, _leases.SweepAll);
             }
@@ -136,7 +138,12 @@ internal sealed class UserLimits(
         // A user's leases are recounted only at a limited rate, so the count may still include leases that have ended.
         // Wait, then check the limit once more.
         await DelayAsync(options.Caller, limit.Rejecting, bytes: 0, options.Deadline.Left);
-        return await SweepAndBeginAsync(name, limit) ? null : rejections.Count(options.Caller, limit.TooManyLeases);
+        if (await SweepAndBeginAsync(name, limit))
+        {
+            return null;
+        }
+
+        return rejections.Count(options.Caller, limit.TooManyLeases);
     }
 
     private async ValueTask<bool> SweepAndBeginAsync(string name, UserLimit limit)
@@ -152,7 +159,12 @@ internal sealed class UserLimits(
 
     private async ValueTask DelayAsync(Caller caller, Throttle throttle, long bytes, TimeSpan timeLeft)
     {
-        var delay = memory.IsTight ? default : await throttle.DelayAsync(bytes, timeLeft);
+        if (memory.IsTight)
+        {
+            return;
+        }
+
+        var delay = await throttle.DelayAsync(bytes, timeLeft);
         caller.Usage.Delay += delay;
     }
 }

@@ -49,9 +49,17 @@ internal sealed class UserRules(IHostedMember member, TimeProvider time)
             lookup = Rebuild();
         }
 
-        return lookup.ByName.Count == 0 || ReferenceEquals(caller, Caller.Node) ? null
-            : caller is { User: null, Credentials.Address: { } address } ? lookup.ByAddress.GetValueOrDefault(address)
-            : lookup.ByName.GetValueOrDefault(NameOf(caller));
+        if (lookup.ByName.Count == 0 || ReferenceEquals(caller, Caller.Node))
+        {
+            return null;
+        }
+
+        if (caller is { User: null, Credentials.Address: { } address })
+        {
+            return lookup.ByAddress.GetValueOrDefault(address);
+        }
+
+        return lookup.ByName.GetValueOrDefault(NameOf(caller));
     }
 
     /// <summary>

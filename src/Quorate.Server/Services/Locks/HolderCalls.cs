@@ -106,9 +106,13 @@ internal sealed class HolderCalls(
         }
 
         options.CallerGone.ThrowIfCancellationRequested();
-        return (await kv.WriteAsync(LockTicket.Release(key, created), options)).TryGet(out var result, out error)
-            ? result.Revision
-            : error;
+        var released = await kv.WriteAsync(LockTicket.Release(key, created), options);
+        if (!released.TryGet(out var result, out error))
+        {
+            return error;
+        }
+
+        return result.Revision;
     }
 
     /// <summary>Updates the election leader's value, if its key still has the same create revision.</summary>

@@ -20,10 +20,11 @@ internal sealed class AlarmCalls(KvCalls kv)
     }
 
     /// <summary>Raises an alarm at an operator's request, and returns it.</summary>
-    public async ValueTask<Outcome<Alarm[]>> RaiseAsync(Alarm alarm, CallOptions options) =>
-        (await kv.WriteAsync(new AlarmCommand(alarm, IsRaised: true), options)).Rejected is { } rejected
-            ? rejected
-            : new[] { alarm };
+    public async ValueTask<Outcome<Alarm[]>> RaiseAsync(Alarm alarm, CallOptions options)
+    {
+        var outcome = await kv.WriteAsync(new AlarmCommand(alarm, IsRaised: true), options);
+        return outcome.Rejected is { } rejected ? rejected : new[] { alarm };
+    }
 
     /// <summary>Disarms one or all alarms, and returns them. Puts resume if there is enough space.</summary>
     public async ValueTask<Outcome<Alarm[]>> DisarmAsync(CallOptions options, Alarm? only = null)

@@ -45,11 +45,17 @@ internal sealed partial class BackupScheduler(
     public long Failures => Interlocked.Read(ref _failures);
 
     /// <summary>Why the last attempt failed, or that the destination hangs; null if neither is the case.</summary>
-    public string? Error =>
-        Volatile.Read(ref _calledAt) is not 0 and var at && time.GetElapsedTime(at) is var waited
-        && waited > ResponseTimeMax
-            ? $"{Destination.PathOf("")} has not responded for {waited.TotalSeconds:F0} s"
-            : _error;
+    public string? Error
+    {
+        get
+        {
+            var calledAt = Volatile.Read(ref _calledAt);
+            var waited = calledAt == 0 ? TimeSpan.Zero : time.GetElapsedTime(calledAt);
+            return waited > ResponseTimeMax
+                ? $"{Destination.PathOf("")} has not responded for {waited.TotalSeconds:F0} s"
+                : _error;
+        }
+    }
 
     /// <summary>
     /// Whether two scheduled backups in a row were missed. There is a grace period, because a follower sees the

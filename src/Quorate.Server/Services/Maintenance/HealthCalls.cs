@@ -43,9 +43,12 @@ internal sealed class HealthCalls(IHostedMember member, Outages outages, Supervi
             return new Illness(IllnessKind.NoLeader, "");
         }
 
-        return await FindFailureAsync(HealthCheck.LinearizableRead) is { } failure
-            ? new Illness(IllnessKind.ReadFails, failure)
-            : supervisor.Problem is { } problem ? new Illness(IllnessKind.TaskFailed, problem) : null;
+        if (await FindFailureAsync(HealthCheck.LinearizableRead) is { } failure)
+        {
+            return new Illness(IllnessKind.ReadFails, failure);
+        }
+
+        return supervisor.Problem is { } problem ? new Illness(IllnessKind.TaskFailed, problem) : null;
     }
 
     /// <summary>Runs one check. Returns an error message, or null if it passes.</summary>
@@ -66,9 +69,8 @@ internal sealed class HealthCalls(IHostedMember member, Outages outages, Supervi
             case HealthCheck.LinearizableRead when Outages.OfOwnLink(member.Status) is { } outage:
                 return outage.Words;
             case HealthCheck.LinearizableRead:
-                return Failures.Of(await member.ReadIndexAsync(timeout)) is { } rejected
-                    ? outages.Explain(rejected).Message
-                    : null;
+                var readIndex = await member.ReadIndexAsync(timeout);
+                return Failures.Of(readIndex) is { } rejected ? outages.Explain(rejected).Message : null;
             case HealthCheck.NonLearner:
                 return member.Status.Raft.Config.IsLearner(member.Status.Raft.Self) ? "this member is a learner" : null;
             default:

@@ -17,12 +17,23 @@ internal sealed class MaintenanceCalls(IHostedMember member, Authorizer auth, Kv
     /// <summary>Opens this member's state for a backup. This works even if the cluster has lost its quorum.</summary>
     public async ValueTask<Outcome<OpenBackup>> OpenBackupAsync(CallOptions options)
     {
-        var error = await auth.AuthorizeAsync(options.Caller, Access.Admin, options.CallerGone)
-            ?? (member.Status.NodeState == NodeState.Unconfigured ? Failures.Of(RefusalReason.Unconfigured) : null);
-        var local = options with { Level = ReadLevel.Stale };
-        return error is null && (await kv.ViewAsync(Privilege.Root, local)).TryGet(out var view, out error)
-            ? new OpenBackup(view, member, kv.Values)
-            : error;
+        if (await auth.AuthorizeAsync(options.Caller, Access.Admin, options.CallerGone) is { } denial)
+        {
+            return denial;
+        }
+
+        if (member.Status.NodeState == NodeState.Unconfigured)
+        {
+            return Failures.Of(RefusalReason.Unconfigured);
+        }
+
+        var opened = await kv.ViewAsync(Privilege.Root, options with { Level = ReadLevel.Stale });
+        if (!opened.TryGet(out var view, out var error))
+        {
+            return error;
+        }
+
+        return new OpenBackup(view, member, kv.Values);
     }
 
     /// <summary>
@@ -50,9 +61,13 @@ internal sealed class MaintenanceCalls(IHostedMember member, Authorizer auth, Kv
             return Reject(NotAVersion, $"the version must have the form {DowngradeTarget.ToString(2)}");
         }
 
-        return new Version(target.Major, target.Minor, 0) == DowngradeTarget
-            ? await ExpectDowngradeAsync(isEnabled: false, options)
-            : Reject(WrongDowngradeTarget, $"the only supported downgrade target is {DowngradeTarget.ToString(2)}");
+        if (new Version(target.Major, target.Minor, 0) != DowngradeTarget)
+        {
+            return Reject(
+                WrongDowngradeTarget, $"the only supported downgrade target is {DowngradeTarget.ToString(2)}");
+        }
+
+        return await ExpectDowngradeAsync(isEnabled: false, options);
     }
 
     /// <summary>Records a downgrade, which every member then shows in its status.</summary>
@@ -80,8 +95,13 @@ internal sealed class MaintenanceCalls(IHostedMember member, Authorizer auth, Kv
 
         using (view)
         {
-            return view.IsDowngradeEnabled == isEnabled ? null
-                : isEnabled ? Reject(NoDowngrade, "no downgrade is in progress")
+            if (view.IsDowngradeEnabled == isEnabled)
+            {
+                return null;
+            }
+
+            return isEnabled
+                ? Reject(NoDowngrade, "no downgrade is in progress")
                 : Reject(DowngradeEnabled, "a downgrade is already in progress; cancel it first");
         }
     }

@@ -28,7 +28,8 @@ internal sealed class OpenBackup(ReadView view, IHostedMember member, ValueReads
     /// </summary>
     public IEnumerable<(byte[] Bytes, long Remaining)> Read(CancellationToken cancellationToken)
     {
-        if (FindIntactHistory(cancellationToken) is var start && start.Value > view.Root.Floors.Lowest)
+        var start = FindIntactHistory(cancellationToken);
+        if (start.Value > view.Root.Floors.Lowest)
         {
             view.HideHistoryBefore(start);
             values.ReportShortenedBackup(start);

@@ -69,7 +69,8 @@ internal readonly record struct CallScope(Operation Operation, long StartedAt)
 
         var now = services.Time.GetTimestamp();
         var elapsed = services.Time.GetElapsedTime(StartedAt, now) - (caller?.Usage.Delay ?? default);
-        if (caller is not null && Operation.Accounting is var accounting and not Accounting.Uncounted)
+        var accounting = Operation.Accounting;
+        if (caller is not null && accounting != Accounting.Uncounted)
         {
             services.Load.Record(caller, new Cost(1, bytes, accounting == Accounting.Waits ? default : elapsed), now);
         }

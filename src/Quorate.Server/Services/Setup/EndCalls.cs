@@ -54,13 +54,19 @@ internal sealed class EndCalls(
     // stop the wrong cluster.
     private async ValueTask<Failure?> AuthorizeAsync(SetupPlan? plan, Caller caller, CancellationToken callerGone)
     {
-        var rejected = await auth.AuthorizeAsync(caller, Access.Setup, callerGone);
-        return rejected is null && plan is null
-            && await auth.AuthorizeAsync(caller, Access.Admin, callerGone) is not null
-            ? new Failure(
+        if (await auth.AuthorizeAsync(caller, Access.Setup, callerGone) is { } denial)
+        {
+            return denial;
+        }
+
+        if (plan is null && await auth.AuthorizeAsync(caller, Access.Admin, callerGone) is not null)
+        {
+            return new Failure(
                 FailureCode.Forbidden,
-                "a shutdown request from another host must identify this cluster: send the same body as for /setup")
-            : rejected;
+                "a shutdown request from another host must identify this cluster: send the same body as for /setup");
+        }
+
+        return null;
     }
 
     // Checks that the request's list of nodes includes this node. Both the name and the peer address must match,
@@ -69,13 +75,16 @@ internal sealed class EndCalls(
     {
         var own = status.Find(status.Raft.Self)?.PeerUrls ?? settings.AdvertisePeerUrls;
         var named = plan.All.FirstOrDefault(node => node.Name == status.Name);
-        return named is not null && await OwnAddress.IsAmongAsync(own, named.PeerUrl, settings, options.CallerGone)
-            ? null
-            : new Failure(
-                FailureCode.OtherCluster,
-                $"nothing was shut down, because the body does not list this node (\"{status.Name}\" at "
-                + $"{string.Join(", ", own)}). Send the request to a listed node, or omit the body to shut down this "
-                + "node's cluster");
+        if (named is not null && await OwnAddress.IsAmongAsync(own, named.PeerUrl, settings, options.CallerGone))
+        {
+            return null;
+        }
+
+        return new Failure(
+            FailureCode.OtherCluster,
+            $"nothing was shut down, because the body does not list this node (\"{status.Name}\" at "
+            + $"{string.Join(", ", own)}). Send the request to a listed node, or omit the body to shut down this "
+            + "node's cluster");
     }
 
     // Returns the nodes to stop, excluding this one: those that the request lists or, if it has no list, the cluster's
@@ -115,8 +124,7 @@ internal sealed class EndCalls(
         }
 
         var order = new StopOrder(cluster, id, $"member \"{status.Name}\", {why}");
-        return await nodes.EndAsync(target.ClientUrl, order) is { } rejection
-            ? new NodeEnd(target, NodeEndKind.Rejects, rejection)
-            : new NodeEnd(target, NodeEndKind.Ends, Words: null);
+        var rejection = await nodes.EndAsync(target.ClientUrl, order);
+        return new NodeEnd(target, rejection is null ? NodeEndKind.Ends : NodeEndKind.Rejects, rejection);
     }
 }

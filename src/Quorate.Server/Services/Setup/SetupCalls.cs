@@ -28,9 +28,12 @@ internal sealed class SetupCalls(
 
         var checks = new List<SetupResult>();
         var (directories, fault) = await CheckOthersAsync(plan, checks, options);
-        return fault is null
-            ? await BeginAsync(plan, directories, options)
-            : new SetupOutcome(fault, checks, IsBegun: false);
+        if (fault is not null)
+        {
+            return new SetupOutcome(fault, checks, IsBegun: false);
+        }
+
+        return await BeginAsync(plan, directories, options);
     }
 
     // Checks that this node is ready for the setup, before the other nodes are checked. The setup begins only if all
@@ -169,9 +172,8 @@ internal sealed class SetupCalls(
             return Failures.Of(rejected);
         }
 
-        return await member.SeesAsync(static status => status.Raft.Role == RaftRole.Leader, options)
-            ? null
-            : Failures.Of(TransferRefusal.UnderWay);
+        var isLeader = await member.SeesAsync(static status => status.Raft.Role == RaftRole.Leader, options);
+        return isLeader ? null : Failures.Of(TransferRefusal.UnderWay);
     }
 
     private static bool AllVote(MemberStatus status, SetupPlan plan) =>

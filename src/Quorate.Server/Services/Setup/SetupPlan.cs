@@ -15,12 +15,30 @@ internal sealed record SetupPlan(SetupNode Leader, IReadOnlyList<SetupNode> Othe
     public IEnumerable<SetupNode> All => Others.Prepend(Leader);
 
     /// <summary>Validates the plan without contacting any node. Returns an error message, or null.</summary>
-    public string? FindFault() =>
-        DoubleOf(All.Select(node => node.Name)) is { } name ? $"duplicate id \"{name}\""
-        : All.Any(node => node.Name.Length == 0) ? "an id is empty"
-        : DoubleOf(All.Select(node => node.PeerUrl)) is { } peer ? $"duplicate Raft address {peer}"
-        : DoubleOf(All.Select(node => node.ClientUrl)) is { } client ? $"duplicate address {client}"
-        : All.Select(FindFault).FirstOrDefault(static fault => fault is not null);
+    public string? FindFault()
+    {
+        if (FindDuplicate(All.Select(node => node.Name)) is { } name)
+        {
+            return $"duplicate id \"{name}\"";
+        }
+
+        if (All.Any(node => node.Name.Length == 0))
+        {
+            return "an id is empty";
+        }
+
+        if (FindDuplicate(All.Select(node => node.PeerUrl)) is { } peer)
+        {
+            return $"duplicate Raft address {peer}";
+        }
+
+        if (FindDuplicate(All.Select(node => node.ClientUrl)) is { } client)
+        {
+            return $"duplicate address {client}";
+        }
+
+        return All.Select(FindFault).FirstOrDefault(static fault => fault is not null);
+    }
 
     // Validates one node's name and URLs. The planned leader has two exemptions. Its client URL is not checked, because
     // setup never connects to it. Its peer URL may be a wildcard such as 0.0.0.0, because it starts with no peers.
@@ -30,7 +48,7 @@ internal sealed record SetupPlan(SetupNode Leader, IReadOnlyList<SetupNode> Othe
             ? $"'{node.ClientUrl}' is not a valid address (example: 127.0.0.1:7150)"
             : null);
 
-    private static string? DoubleOf(IEnumerable<string> texts) =>
+    private static string? FindDuplicate(IEnumerable<string> texts) =>
         texts.GroupBy(text => text, StringComparer.Ordinal).FirstOrDefault(group => group.Count() > 1)?.Key;
 }
 

@@ -83,9 +83,12 @@ internal sealed class BasisReads(IHostedMember member, KvCalls kv, Attempts atte
         async ValueTask<RangePage?> ReadAheadAsync(ReadView view)
         {
             var tail = await ReadTailAsync(view.Applied.Index, basis.Tail.Index, options);
-            return tail is [.., var last] && last.Id == basis.Tail
-                ? await WithTailAsync(view, tail, ahead => ahead.Read(query), options)
-                : null;
+            if (tail is not [.., var last] || last.Id != basis.Tail)
+            {
+                return null;
+            }
+
+            return await WithTailAsync(view, tail, ahead => ahead.Read(query), options);
         }
     }
 
@@ -125,9 +128,12 @@ internal sealed class BasisReads(IHostedMember member, KvCalls kv, Attempts atte
             {
                 if (view.Applied.Index >= tail.Index || view.Applied.Term > tail.Term)
                 {
-                    return tail.Index == 0 || await IsCommittedAsync(tail, view.Applied, options)
-                        ? await committed(view)
-                        : TransactionFailures.BasisLost;
+                    if (tail.Index != 0 && !await IsCommittedAsync(tail, view.Applied, options))
+                    {
+                        return TransactionFailures.BasisLost;
+                    }
+
+                    return await committed(view);
                 }
 
                 if (ahead is not null && await ahead(view) is { } response)

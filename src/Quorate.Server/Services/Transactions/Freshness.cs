@@ -26,8 +26,11 @@ internal sealed class Freshness(IHostedMember member)
     /// <summary>
     /// The wall clock time at which the local state was last proved current, for monitoring; null if it never was.
     /// </summary>
-    public DateTimeOffset? FindLastProof(TimeProvider time) =>
-        Volatile.Read(ref _provedAt) is var at and not 0 ? time.GetUtcNow() - time.GetElapsedTime(at) : null;
+    public DateTimeOffset? FindLastProof(TimeProvider time)
+    {
+        var provedAt = Volatile.Read(ref _provedAt);
+        return provedAt == 0 ? null : time.GetUtcNow() - time.GetElapsedTime(provedAt);
+    }
 
     /// <summary>
     /// Whether the local state includes every write acknowledged more than <paramref name="ageMs"/> ago.

@@ -22,9 +22,14 @@ internal sealed class TransactionCalls(
     public int CommitBytesMax => TransactionLimits.CommitBytesMax(bounds);
 
     /// <summary>When a linearizable transaction last succeeded on this member; null if none has.</summary>
-    public DateTimeOffset? LastLinearizable => Volatile.Read(ref _lastLinearizableUnixMs) is var unixMs and > 0
-        ? DateTimeOffset.FromUnixTimeMilliseconds(unixMs)
-        : null;
+    public DateTimeOffset? LastLinearizable
+    {
+        get
+        {
+            var unixMs = Volatile.Read(ref _lastLinearizableUnixMs);
+            return unixMs > 0 ? DateTimeOffset.FromUnixTimeMilliseconds(unixMs) : null;
+        }
+    }
 
     /// <summary>
     /// Lists the compaction pins and key reservations. They name other users' keys, so only the root role sees them.
@@ -63,9 +68,12 @@ internal sealed class TransactionCalls(
         {
             if (level is IsolationLevel.Eventual or IsolationLevel.Uncommitted)
             {
-                return await Reads.FindEndOfLogAsync(view, options) is { } ahead
-                    ? (ahead, level)
-                    : (new Basis(view.Revision), IsolationLevel.EventualCommitted);
+                if (await Reads.FindEndOfLogAsync(view, options) is { } ahead)
+                {
+                    return (ahead, level);
+                }
+
+                return (new Basis(view.Revision), IsolationLevel.EventualCommitted);
             }
 
             if (level == IsolationLevel.Linearizable)
@@ -130,9 +138,12 @@ internal sealed class TransactionCalls(
         ulong transactionId, IReadOnlyList<KeySpan> spans, long timeToLiveMs, string label, CallOptions options)
     {
         timeToLiveMs = timeToLiveMs == 0 ? TransactionLimits.ReservationMsMax : timeToLiveMs;
-        return spans.Count == 0
-            ? Failure.Invalid("a reservation needs at least one span")
-            : await ClaimAsync(new ClaimCommand(transactionId, Revision.None, timeToLiveMs, label, spans), options);
+        if (spans.Count == 0)
+        {
+            return Failure.Invalid("a reservation needs at least one span");
+        }
+
+        return await ClaimAsync(new ClaimCommand(transactionId, Revision.None, timeToLiveMs, label, spans), options);
     }
 
     /// <summary>

@@ -20,35 +20,69 @@ internal sealed class AuthCalls(
     private static readonly KeyPermission Everything = new(KeyAccess.ReadWrite, [], [0]);
 
     /// <summary>Whether auth is enabled, and the auth revision. Anyone may know both.</summary>
-    public async ValueTask<Outcome<(bool IsEnabled, ulong Revision)>> StatusAsync(CallOptions options) =>
-        (await ReadAsync(Privilege.Root, options with { Caller = Caller.Node })).TryGet(out var table, out var failure)
-            ? (table.IsEnabled, table.Revision)
-            : failure;
+    public async ValueTask<Outcome<(bool IsEnabled, ulong Revision)>> StatusAsync(CallOptions options)
+    {
+        var read = await ReadAsync(Privilege.Root, options with { Caller = Caller.Node });
+        if (!read.TryGet(out var table, out var failure))
+        {
+            return failure;
+        }
+
+        return (table.IsEnabled, table.Revision);
+    }
 
     /// <summary>The names of all users.</summary>
-    public async ValueTask<Outcome<string[]>> ListUsersAsync(CallOptions options) =>
-        (await ReadAsync(Privilege.Root, options)).TryGet(out var table, out var failure)
-            ? NamesOf(table.Users)
-            : failure;
+    public async ValueTask<Outcome<string[]>> ListUsersAsync(CallOptions options)
+    {
+        var read = await ReadAsync(Privilege.Root, options);
+        if (!read.TryGet(out var table, out var failure))
+        {
+            return failure;
+        }
+
+        return NamesOf(table.Users);
+    }
 
     /// <summary>The names of all roles.</summary>
-    public async ValueTask<Outcome<string[]>> ListRolesAsync(CallOptions options) =>
-        (await ReadAsync(Privilege.Root, options)).TryGet(out var table, out var failure)
-            ? NamesOf(table.Roles)
-            : failure;
+    public async ValueTask<Outcome<string[]>> ListRolesAsync(CallOptions options)
+    {
+        var read = await ReadAsync(Privilege.Root, options);
+        if (!read.TryGet(out var table, out var failure))
+        {
+            return failure;
+        }
+
+        return NamesOf(table.Roles);
+    }
 
     /// <summary>The roles of a user.</summary>
-    public async ValueTask<Outcome<string[]>> GetUserAsync(string name, CallOptions options) =>
-        !(await ReadAsync(Privilege.SeeUser(name), options)).TryGet(out var table, out var failure) ? failure
-        : table.Users.Find(name) is { } user ? user.Roles.ToArray()
-        : UserFailures.Of(ApplyError.UserNotFound)!;
+    public async ValueTask<Outcome<string[]>> GetUserAsync(string name, CallOptions options)
+    {
+        var read = await ReadAsync(Privilege.SeeUser(name), options);
+        if (!read.TryGet(out var table, out var failure))
+        {
+            return failure;
+        }
+
+        return table.Users.Find(name) is { } user ? user.Roles.ToArray() : UserFailures.Of(ApplyError.UserNotFound)!;
+    }
 
     /// <summary>The permissions of a role. As in etcd, the root role has one, for all keys.</summary>
-    public async ValueTask<Outcome<KeyPermission[]>> GetRoleAsync(string name, CallOptions options) =>
-        !(await ReadAsync(Privilege.SeeRole(name), options)).TryGet(out var table, out var failure) ? failure
-        : table.Roles.Find(name) is not { } role ? UserFailures.Of(ApplyError.RoleNotFound)!
-        : name == AuthTable.Root ? new[] { Everything }
-        : role.Permissions.ToArray();
+    public async ValueTask<Outcome<KeyPermission[]>> GetRoleAsync(string name, CallOptions options)
+    {
+        var read = await ReadAsync(Privilege.SeeRole(name), options);
+        if (!read.TryGet(out var table, out var failure))
+        {
+            return failure;
+        }
+
+        if (table.Roles.Find(name) is not { } role)
+        {
+            return UserFailures.Of(ApplyError.RoleNotFound)!;
+        }
+
+        return name == AuthTable.Root ? [Everything] : role.Permissions.ToArray();
+    }
 
     /// <summary>Applies a change that contains no password.</summary>
     public ValueTask<Outcome<ApplyResult>> ChangeAsync(AuthCommand change, CallOptions options) =>
@@ -63,9 +97,17 @@ internal sealed class AuthCalls(
         string name, string? password, string encodedHash, CallOptions options)
     {
         var hashed = password is null ? Array.Empty<byte>() : await HashAsync(name, password, encodedHash, options);
-        return !hashed.TryGet(out var hash, out var failure) ? failure
-            : name.Length == 0 ? UserFailures.NameEmpty
-            : await ChangeAsync(new AuthCommand.AddUser(name, hash, NoPassword: password is null), options);
+        if (!hashed.TryGet(out var hash, out var failure))
+        {
+            return failure;
+        }
+
+        if (name.Length == 0)
+        {
+            return UserFailures.NameEmpty;
+        }
+
+        return await ChangeAsync(new AuthCommand.AddUser(name, hash, NoPassword: password is null), options);
     }
 
     /// <summary>Changes a password. As in etcd, an empty one without a hash disables the user's logins.</summary>
@@ -83,28 +125,48 @@ internal sealed class AuthCalls(
 
         // Reject a password for a certificate-only user before proposing the change. The state machine would silently
         // ignore the password, as etcd's does.
-        return hash.Length > 0 && table.Users.Find(name) is { NoPassword: true }
-            ? UserFailures.CertificateOnly
-            : await ChangeAsync(new AuthCommand.ChangePassword(name, hash), options);
+        if (hash.Length > 0 && table.Users.Find(name) is { NoPassword: true })
+        {
+            return UserFailures.CertificateOnly;
+        }
+
+        return await ChangeAsync(new AuthCommand.ChangePassword(name, hash), options);
     }
 
     /// <summary>Checks a password and issues a token.</summary>
     public async ValueTask<Outcome<string>> LogInAsync(string name, string password, CallOptions options)
     {
         // Run as the node itself, so that only the password counts and any token or certificate is ignored.
-        var (source, asNode) = (options.Caller.Credentials.Address, options with { Caller = Caller.Node });
+        var asNode = options with { Caller = Caller.Node };
         if (!(await ReadAsync(Privilege.Root, asNode)).TryGet(out var table, out var failure))
         {
             return failure;
         }
 
+        if (!table.IsEnabled)
+        {
+            return UserFailures.Of(ApplyError.AuthNotEnabled)!;
+        }
+
         var user = table.Users.Find(name);
-        failure = !table.IsEnabled ? UserFailures.Of(ApplyError.AuthNotEnabled)
-            : user is { NoPassword: true } ? UserFailures.NoPassword
-            : await passwords.CheckAsync(source, name, password, user?.PasswordHash ?? default, options.CallerGone);
-        return failure is not null ? failure
-            : jwt is null ? await IssueSimpleAsync(user!, asNode)
-            : await IssueJwtAsync(jwt, user!);
+        if (user is { NoPassword: true })
+        {
+            return UserFailures.NoPassword;
+        }
+
+        var source = options.Caller.Credentials.Address;
+        failure = await passwords.CheckAsync(source, name, password, user?.PasswordHash ?? default, options.CallerGone);
+        if (failure is not null)
+        {
+            return failure;
+        }
+
+        if (jwt is null)
+        {
+            return await IssueSimpleAsync(user!, asNode);
+        }
+
+        return await IssueJwtAsync(jwt, user!);
     }
 
     private static string[] NamesOf(IEnumerable<INamed> items) => [.. items.Select(static item => item.Name)];
@@ -114,9 +176,13 @@ internal sealed class AuthCalls(
         var secret = SimpleTokenTracker.NewSecret();
         var issue = new AuthCommand.IssueToken(
             SimpleTokenTracker.HashOf(secret), user.Name, time.GetUtcNow().ToUnixTimeSeconds(), user.PasswordRevision);
-        return (await kv.WriteAsync(issue, options)).TryGet(out var issued, out var failure)
-            ? SimpleTokenTracker.Format(secret, issued.Index)
-            : failure;
+        var outcome = await kv.WriteAsync(issue, options);
+        if (!outcome.TryGet(out var issued, out var failure))
+        {
+            return failure;
+        }
+
+        return SimpleTokenTracker.Format(secret, issued.Index);
     }
 
     // Issues a JWT, unless the password was changed during this login. A token carries the current auth revision, so a
@@ -126,9 +192,17 @@ internal sealed class AuthCalls(
         try
         {
             var table = member.Auth;
-            return table.Users.Find(user.Name)?.PasswordRevision != user.PasswordRevision ? AuthFailures.WrongPassword
-                : !tokens.CanIssue ? UserFailures.VerifyOnly
-                : await tokens.IssueAsync(user.Name, table.Revision);
+            if (table.Users.Find(user.Name)?.PasswordRevision != user.PasswordRevision)
+            {
+                return AuthFailures.WrongPassword;
+            }
+
+            if (!tokens.CanIssue)
+            {
+                return UserFailures.VerifyOnly;
+            }
+
+            return await tokens.IssueAsync(user.Name, table.Revision);
         }
         catch (MemberRestartingException restarting)
         {
@@ -137,19 +211,37 @@ internal sealed class AuthCalls(
     }
 
     private async ValueTask<Outcome<byte[]>> HashAsync(
-        string name, string password, string encodedHash, CallOptions options) =>
-        password.Length == 0 && encodedHash.Length > 0 ? Decode(encodedHash)
-        : Encoding.UTF8.GetByteCount(password) > Bcrypt.PasswordBytesMax ? UserFailures.PasswordTooLong
-        : await passwords.HashAsync(options.Caller.Credentials.Address, name, password, options.CallerGone);
+        string name, string password, string encodedHash, CallOptions options)
+    {
+        if (password.Length == 0 && encodedHash.Length > 0)
+        {
+            return Decode(encodedHash);
+        }
+
+        if (Encoding.UTF8.GetByteCount(password) > Bcrypt.PasswordBytesMax)
+        {
+            return UserFailures.PasswordTooLong;
+        }
+
+        return await passwords.HashAsync(options.Caller.Credentials.Address, name, password, options.CallerGone);
+    }
 
     private Outcome<byte[]> Decode(string encodedHash)
     {
-        var (bytes, costMax) = (new byte[AuthLimits.PasswordHashBytesMax], Math.Max(ImportedCostMax, passwords.Cost));
-        return !Convert.TryFromBase64String(encodedHash, bytes, out var length)
-            || Bcrypt.CostOf(bytes.AsSpan(0, length)) is not { } cost
-                ? Failure.Invalid("hashedPassword must be a bcrypt hash ($2a$10$...), encoded as base64")
-            : cost > costMax ? Failure.Invalid($"the bcrypt cost of hashedPassword is {cost}; use at most {costMax}")
-            : bytes[..length];
+        var bytes = new byte[AuthLimits.PasswordHashBytesMax];
+        if (!Convert.TryFromBase64String(encodedHash, bytes, out var length)
+            || Bcrypt.CostOf(bytes.AsSpan(0, length)) is not { } cost)
+        {
+            return Failure.Invalid("hashedPassword must be a bcrypt hash ($2a$10$...), encoded as base64");
+        }
+
+        var costMax = Math.Max(ImportedCostMax, passwords.Cost);
+        if (cost > costMax)
+        {
+            return Failure.Invalid($"the bcrypt cost of hashedPassword is {cost}; use at most {costMax}");
+        }
+
+        return bytes[..length];
     }
 
     private async ValueTask<Outcome<AuthTable>> ReadAsync(Privilege needed, CallOptions options)

@@ -46,11 +46,17 @@ internal sealed class WatchCalls : IDisposable
 
         var status = _member.Status;
         var floor = status.ReadFloors.Of(query.Key.Span, query.RangeEnd.Span);
-        var error = await _auth.AuthorizeAsync(caller, Privilege.Read(query.Key, query.RangeEnd))
-            ?? (query.From > 0 && query.From < floor.Value
-                ? Failures.Of(ReadError.Compacted, query.From, floor, status.Revision)
-                : null);
-        if (error is not null || !_limits.AddWatcher(caller).TryGet(out var slot, out error))
+        if (await _auth.AuthorizeAsync(caller, Privilege.Read(query.Key, query.RangeEnd)) is { } denial)
+        {
+            return denial;
+        }
+
+        if (query.From > 0 && query.From < floor.Value)
+        {
+            return Failures.Of(ReadError.Compacted, query.From, floor, status.Revision)!;
+        }
+
+        if (!_limits.AddWatcher(caller).TryGet(out var slot, out var error))
         {
             return error;
         }
@@ -68,8 +74,15 @@ internal sealed class WatchCalls : IDisposable
     /// Starts a watch that does not count toward the user's watcher limit. A denied permission or a compacted revision
     /// is reported by the reader, not by this call. Dispose the reader.
     /// </summary>
-    public Outcome<WatchReader> Read(WatchQuery query, Caller caller, MemoryReservation? memory = null) =>
-        Open(caller).TryGet(out var session, out var error) ? new WatchReader(session, query, Stopping, memory) : error;
+    public Outcome<WatchReader> Read(WatchQuery query, Caller caller, MemoryReservation? memory = null)
+    {
+        if (!Open(caller).TryGet(out var session, out var error))
+        {
+            return error;
+        }
+
+        return new WatchReader(session, query, Stopping, memory);
+    }
 
     /// <summary>Like <see cref="Open"/>, but first waits if the member is not yet ready to serve requests.</summary>
     public async ValueTask<Outcome<WatchSession>> OpenAsync(CallOptions options) =>
