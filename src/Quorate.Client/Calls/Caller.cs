@@ -16,7 +16,7 @@ internal sealed class Caller(EndpointPool endpoints, LeaderFinder leader, Quorat
     /// <summary>Request headers that make a member reject the call if it has no leader.</summary>
     public static readonly Metadata LeaderNeeded = new() { { HasLeader, "true" } };
 
-    private readonly Metadata _wishes = options.NeedsLeader ? LeaderNeeded : Metadata.Empty;
+    private readonly Metadata _defaultHeaders = options.NeedsLeader ? LeaderNeeded : Metadata.Empty;
     private readonly ClientTelemetry _telemetry = new(options.MeterFactory);
 
     /// <summary>The revision of a recent response, which is a lower bound for the store's revision.</summary>
@@ -87,7 +87,7 @@ internal sealed class Caller(EndpointPool endpoints, LeaderFinder leader, Quorat
             var session = logsIn ? endpoint.Session : null;
             Login? login = null;
             var (isSent, isInDoubt) = (false, tries is { IsInDoubt: true });
-            var headers = observed?.BeginAttempt(endpoint, _wishes) ?? _wishes;
+            var headers = observed?.BeginAttempt(endpoint, _defaultHeaders) ?? _defaultHeaders;
             endpoint.Detector?.OnCallStarted();
             try
             {
@@ -108,7 +108,11 @@ internal sealed class Caller(EndpointPool endpoints, LeaderFinder leader, Quorat
                 endpoints.Monitor.OnCallSucceeded();
 
                 // A scan's next chunk may already be buffered, so its duration is no measure of the round trip.
-                (what is RangeScan ? null : endpoint.Traffic)?.OnResponse(startedAt);
+                if (what is not RangeScan)
+                {
+                    endpoint.Traffic?.OnResponse(startedAt);
+                }
+
                 return new Answered<T>(response, endpoint);
             }
             catch (Exception error) when (error is RpcException || CallFault.IsTransportError(error))

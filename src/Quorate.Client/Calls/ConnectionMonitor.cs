@@ -114,9 +114,10 @@ internal sealed class ConnectionMonitor(EndpointPool endpoints, QuorateClientOpt
         try
         {
             var sentAt = Stopwatch.GetTimestamp();
-            await (endpoint.Session is { } session
+            var listing = endpoint.Session is { } session
                 ? Caller.AskLoggedInAsync(endpoint, session, ListAsync, limits)
-                : ListAsync()).ConfigureAwait(false);
+                : ListAsync();
+            await listing.ConfigureAwait(false);
             endpoint.Traffic?.OnResponse(sentAt);
             return null;
         }
@@ -126,12 +127,19 @@ internal sealed class ConnectionMonitor(EndpointPool endpoints, QuorateClientOpt
                 CallFault.Of(cause), mayProbePlaintext: false, Caller.TimeLeft(limits), CancellationToken.None)
                 .ConfigureAwait(false);
 
+            if (IsOutage(fault.Reason))
+            {
+                return fault.ToException(endpoint);
+            }
+
             // Treat an endpoint that rejects the MemberList call as unreachable. Such a response does not prove that
             // the cluster has a quorum: a learner always rejects the call.
-            return IsOutage(fault.Reason) ? fault.ToException(endpoint)
-                : fault.Reason == QuorateErrorReason.Refused
-                    ? new(QuorateErrorReason.Unreachable, $"{endpoint.Name} serves no calls: {fault.ServerMessage}")
-                    : null;
+            if (fault.Reason == QuorateErrorReason.Refused)
+            {
+                return new(QuorateErrorReason.Unreachable, $"{endpoint.Name} serves no calls: {fault.ServerMessage}");
+            }
+
+            return null;
         }
         catch (Exception error) when (error is OperationCanceledException or ObjectDisposedException)
         {

@@ -103,9 +103,12 @@ internal static class Connections
             var startedAt = Stopwatch.GetTimestamp();
             var stream = await OpenAsync(address, options, cancellationToken).ConfigureAwait(false);
             traffic.OnHandshake(startedAt);
-            return handshake is null
-                ? stream
-                : await SecureAsync(handshake, stream, cancellationToken).ConfigureAwait(false);
+            if (handshake is null)
+            {
+                return stream;
+            }
+
+            return await SecureAsync(handshake, stream, cancellationToken).ConfigureAwait(false);
         }
 
         async Task<Stream> SecureAsync(TlsHandshake handshake, Stream stream, CancellationToken cancellationToken)

@@ -122,10 +122,20 @@ internal sealed class Endpoint : IDisposable
 
     /// <inheritdoc cref="TlsDiagnosis.ExplainAsync"/>
     public ValueTask<ICallFault> ExplainAsync(
-        ICallFault fault, bool mayProbePlaintext, CancellationToken cancellationToken) =>
-        !IsStalled ? Diagnosis?.ExplainAsync(fault, mayProbePlaintext, cancellationToken) ?? new(fault)
-        : fault is CallFault { ServerMessage: null } lost ? new(lost with { Explanation = "it stopped responding" })
-        : new(fault);
+        ICallFault fault, bool mayProbePlaintext, CancellationToken cancellationToken)
+    {
+        if (!IsStalled)
+        {
+            return Diagnosis?.ExplainAsync(fault, mayProbePlaintext, cancellationToken) ?? new(fault);
+        }
+
+        if (fault is CallFault { ServerMessage: null } lost)
+        {
+            return new(lost with { Explanation = "it stopped responding" });
+        }
+
+        return new(fault);
+    }
 
     /// <summary>
     /// Adds a likely cause to a failed call's fault, such as a TLS problem or a stalled endpoint. Returns the fault

@@ -37,11 +37,17 @@ internal sealed record EndpointAddress(Uri Url, string? SocketPath = null)
             && scheme.ToLowerInvariant() is "unix" or "unixs"
                 ? ParseSocket(rest, isTls: scheme.Length > "unix".Length)
                 : ParseTcp(text, defaultsToTls);
-        error = address is not null ? ""
-            : text.LastIndexOf('@') is >= 0 and var at
-                ? $"'***{text[at..]}' is not a valid endpoint; pass the user name and password separately"
+        if (address is not null)
+        {
+            error = "";
+            return address;
+        }
+
+        var at = text.LastIndexOf('@');
+        error = at >= 0
+            ? $"'***{text[at..]}' is not a valid endpoint; pass the user name and password separately"
             : $"'{text}' is not a valid endpoint; use host:port, http://host:port, https://host:port or unix://path";
-        return address;
+        return null;
     }
 
     /// <summary>The canonical name: <c>host:port</c> if that is unambiguous, and otherwise a URL.</summary>
@@ -71,7 +77,8 @@ internal sealed record EndpointAddress(Uri Url, string? SocketPath = null)
     {
         var path = rest.StartsWith("//", StringComparison.Ordinal) ? rest[2..] : rest;
         var file = Path.GetFileName(path);
-        var host = file.LastIndexOf(':') is > 0 and var colon ? ParseTcp(file[..colon], isTls) : null;
+        var colon = file.LastIndexOf(':');
+        var host = colon > 0 ? ParseTcp(file[..colon], isTls) : null;
         return file.Length > 0 && !path.Contains('\0', StringComparison.Ordinal)
             ? (host ?? ParseTcp("localhost", isTls)!) with { SocketPath = path }
             : null;

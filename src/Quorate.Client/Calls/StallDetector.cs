@@ -86,7 +86,10 @@ internal sealed class StallDetector(
                     return;
                 }
 
-                probes[i] = probes[i] is { IsCompleted: false } pending ? pending : IsServingAsync(others[i]);
+                if (probes[i] is null or { IsCompleted: true })
+                {
+                    probes[i] = IsServingAsync(others[i]);
+                }
             }
         }
     }

@@ -47,8 +47,11 @@ internal sealed class Traffic
     /// <summary>Records that a long-lived connection, on which the server had responded, has closed.</summary>
     public void OnConnectionLost() => Volatile.Write(ref _lostAt, Stopwatch.GetTimestamp());
 
-    public bool HasLostConnectionWithin(TimeSpan time) =>
-        Volatile.Read(ref _lostAt) is not 0 and var at && Stopwatch.GetElapsedTime(at) < time;
+    public bool HasLostConnectionWithin(TimeSpan time)
+    {
+        var lostAt = Volatile.Read(ref _lostAt);
+        return lostAt != 0 && Stopwatch.GetElapsedTime(lostAt) < time;
+    }
 
     public Stream Add(Stream connection)
     {

@@ -10,15 +10,16 @@ namespace Quorate.Client.Calls;
 /// <param name="startedAt">When the call began.</param>
 internal sealed class Tries(EndpointPool endpoints, QuorateClientOptions options, bool isHarmlessTwice, long startedAt)
 {
+    private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan PauseMax = TimeSpan.FromSeconds(1);
 
     // A credentials callback that fails for longer than this is more likely misconfigured than briefly unavailable.
     private static readonly TimeSpan CallbackRetryMax = TimeSpan.FromSeconds(3);
 
-    private TimeSpan _pause = TimeSpan.FromMilliseconds(50);
+    private TimeSpan _pause = FirstPause;
     private QuorateException? _error;
     private (ICallFault Fault, Endpoint At)? _unconfirmed;
-    private int _count;
+    private int _failures;
     private int _tlsFaultsInRow;
     private bool _awaitsLookup;
 
@@ -49,7 +50,7 @@ internal sealed class Tries(EndpointPool endpoints, QuorateClientOptions options
     {
         // ExplainAsync can contact the failed endpoint to find out whether it expects TLS. Skip that probe if the call
         // is idempotent and can move on to an untried endpoint.
-        var mayProbe = !isHarmlessTwice || _count + 1 >= endpoints.Count;
+        var mayProbe = !isHarmlessTwice || _failures + 1 >= endpoints.Count;
         fault = await failed.ExplainAsync(fault, mayProbe, Left, cancellationToken).ConfigureAwait(false);
         _tlsFaultsInRow = fault is TlsFault ? _tlsFaultsInRow + 1 : 0;
 
@@ -64,16 +65,14 @@ internal sealed class Tries(EndpointPool endpoints, QuorateClientOptions options
             _unconfirmed ??= (fault, failed);
         }
 
-        if (!fault.MayPass || (IsInDoubt && (!hasWriteId || endpoints.Closed.IsCancellationRequested)))
+        var cannotResend = IsInDoubt && (!hasWriteId || endpoints.Closed.IsCancellationRequested);
+        if (!fault.MayPass || cannotResend)
         {
             throw Fail(fault.ToException(failed));
         }
 
-        // An error from a member is more useful than a failure to connect.
-        _error = _error is null || fault.ServerMessage is not null ? fault.ToException(failed)
-            : _count < endpoints.Count ? Combine(_error, fault.ToException(failed))
-            : _error;
-        _count++;
+        _error = ChooseError(fault, failed);
+        _failures++;
 
         // Fail at once if TLS failed at every endpoint. Retrying cannot fix a bad certificate or an http/https mix-up.
         if (_tlsFaultsInRow == endpoints.Count)
@@ -83,13 +82,16 @@ internal sealed class Tries(EndpointPool endpoints, QuorateClientOptions options
 
         // Report a slow lookup before the deadline interrupts an attempt, which would hide that nothing was sent.
         _awaitsLookup |= fault.IsLookupPending;
-        if ((fault.IsLookupPending && _count >= endpoints.Count && Left <= options.Dialer.LookupWait + _pause)
-            || (fault.Reason == QuorateErrorReason.Unauthenticated && !IsInDoubt && Elapsed >= CallbackRetryMax))
+        var isLookupTooSlow =
+            fault.IsLookupPending && _failures >= endpoints.Count && Left <= options.Dialer.LookupWait + _pause;
+        var isCallbackBroken =
+            fault.Reason == QuorateErrorReason.Unauthenticated && !IsInDoubt && Elapsed >= CallbackRetryMax;
+        if (isLookupTooSlow || isCallbackBroken)
         {
             throw Fail(fault.ToException(failed));
         }
 
-        if (_count % endpoints.Count == 0)
+        if (_failures % endpoints.Count == 0)
         {
             // Normally, stop retrying after LeaderTimeout. If an attempt may have been applied, retry for the whole
             // call timeout instead: giving up would leave the caller with an unknown outcome, the worst result.
@@ -101,7 +103,11 @@ internal sealed class Tries(EndpointPool endpoints, QuorateClientOptions options
             }
 
             await Task.Delay(_pause, cancellationToken).ConfigureAwait(false);
-            _pause = _awaitsLookup ? _pause : _pause < PauseMax / 2 ? 2 * _pause : PauseMax;
+            if (!_awaitsLookup)
+            {
+                _pause = _pause < PauseMax / 2 ? 2 * _pause : PauseMax;
+            }
+
             _awaitsLookup = false;
         }
 
@@ -114,6 +120,18 @@ internal sealed class Tries(EndpointPool endpoints, QuorateClientOptions options
         var (fault, at) = _unconfirmed!.Value;
         endpoints.Logger.OutcomeUnknown(at.Name, fault.Reason);
         return fault.ToUnknownOutcome(at);
+    }
+
+    // Returns the error to report if the call fails. An error from a member is more useful than a failure to connect.
+    private QuorateException ChooseError(ICallFault fault, Endpoint failed)
+    {
+        if (_error is null || fault.ServerMessage is not null)
+        {
+            return fault.ToException(failed);
+        }
+
+        var isFirstRound = _failures < endpoints.Count;
+        return isFirstRound ? Combine(_error, fault.ToException(failed)) : _error;
     }
 
     // If an earlier attempt may have been applied, reports an unknown outcome even if the last attempt was rejected.

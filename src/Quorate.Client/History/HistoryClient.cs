@@ -180,9 +180,12 @@ internal sealed class HistoryClient(Caller caller) : IHistoryClient
             var previewed = options with { Preview = plan.Preview };
             try
             {
-                return plan.Differences.Count == 0
-                    ? plan
-                    : await SendAsync(edit, previewed, cancellationToken).ConfigureAwait(false);
+                if (plan.Differences.Count == 0)
+                {
+                    return plan;
+                }
+
+                return await SendAsync(edit, previewed, cancellationToken).ConfigureAwait(false);
             }
             catch (QuorateException e) when (e.Reason == QuorateErrorReason.Conflict && previews < PreviewsMax)
             {

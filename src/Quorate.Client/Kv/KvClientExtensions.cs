@@ -57,10 +57,11 @@ public static class KvClientExtensions
     /// <exception cref="QuorateException">The request was rejected, or the cluster is unavailable.</exception>
     /// <exception cref="JsonException">The value is not valid JSON for the type.</exception>
     public static async Task<T?> GetJsonAsync<T>(
-        this IKvClient kv, Bytes key, JsonTypeInfo<T> typeInfo, CancellationToken cancellationToken = default) =>
-        (await kv.GetAsync(key, options: null, cancellationToken).ConfigureAwait(false)).First is { } found
-            ? found.ReadJson(typeInfo)
-            : default;
+        this IKvClient kv, Bytes key, JsonTypeInfo<T> typeInfo, CancellationToken cancellationToken = default)
+    {
+        var response = await kv.GetAsync(key, options: null, cancellationToken).ConfigureAwait(false);
+        return response.First is { } found ? found.ReadJson(typeInfo) : default;
+    }
 
     /// <summary>Writes a value as JSON.</summary>
     /// <typeparam name="T">The type of the value.</typeparam>

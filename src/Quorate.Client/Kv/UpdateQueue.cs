@@ -167,9 +167,12 @@ internal sealed class UpdateQueue(UpdateQueues owner, Bytes key, bool combines)
                 }
 
                 var options = new PutOptions { TimeToLive = timeToLive, Lease = _current?.Lease ?? default };
-                return await (timeToLive is null
-                    ? CommitAsync(options)
-                    : ((KvClient)owner.Kv).WithLeaseAsync(options, (put, _) => CommitAsync(put), abandoned))
+                if (timeToLive is null)
+                {
+                    return await CommitAsync(options).ConfigureAwait(false);
+                }
+
+                return await ((KvClient)owner.Kv).WithLeaseAsync(options, (put, _) => CommitAsync(put), abandoned)
                     .ConfigureAwait(false);
 
                 async Task<bool> CommitAsync(PutOptions put)

@@ -140,9 +140,12 @@ internal sealed class LeaseClient(Caller caller, LeaseRenewer renewer, QuorateCl
     {
         using var stream = endpoint.Lease.LeaseKeepAlive(limits);
         await stream.RequestStream.WriteAsync(new LeaseKeepAliveRequest { ID = id.Value }).ConfigureAwait(false);
-        return await stream.ResponseStream.MoveNext(limits.CancellationToken).ConfigureAwait(false)
-            ? stream.ResponseStream.Current
-            : throw new RpcException(new Status(StatusCode.Cancelled, "the member closed the stream"));
+        if (!await stream.ResponseStream.MoveNext(limits.CancellationToken).ConfigureAwait(false))
+        {
+            throw new RpcException(new Status(StatusCode.Cancelled, "the member closed the stream"));
+        }
+
+        return stream.ResponseStream.Current;
     }
 
     private void ReportReleaseFailure(QuorateException error)

@@ -27,11 +27,17 @@ internal sealed class Candidates(IKvClient kv, IWatchClient watch, ILeaseClient 
 
     /// <summary>Acquires a lock. Returns null if it is taken and the caller does not wait.</summary>
     public async Task<Hold?> AcquireAsync(
-        LockTarget target, HoldOptions? options, bool waits, CancellationToken cancellationToken) =>
-        await JoinAsync(target, options ?? new HoldOptions(), waits, cancellationToken).ConfigureAwait(false)
-            is { } hold
-            ? await WaitForTurnAsync(hold, options?.OnWaiting, cancellationToken).ConfigureAwait(false)
-            : null;
+        LockTarget target, HoldOptions? options, bool waits, CancellationToken cancellationToken)
+    {
+        var hold = await JoinAsync(target, options ?? new HoldOptions(), waits, cancellationToken)
+            .ConfigureAwait(false);
+        if (hold is null)
+        {
+            return null;
+        }
+
+        return await WaitForTurnAsync(hold, options?.OnWaiting, cancellationToken).ConfigureAwait(false);
+    }
 
     /// <summary>The first step of <see cref="AcquireAsync"/>: joins the queue within the call timeout.</summary>
     public async Task<Hold?> JoinAsync(

@@ -71,9 +71,13 @@ internal sealed class Ticket(IKvClient kv, IWatchClient watch, LockTarget target
                     await ProclaimAsync(target.Mode.Value, cancellationToken).ConfigureAwait(false);
                 }
 
-                var isFirst = response.Succeeded && Stopwatch.GetElapsedTime(sentAt) < ResponseAgeMax
-                    ? Inspect(listed, target.Mode).Blockers.Count == 0
-                    : await IsFirstAsync(target.Mode, cancellationToken).ConfigureAwait(false);
+                var isListCurrent = response.Succeeded && Stopwatch.GetElapsedTime(sentAt) < ResponseAgeMax;
+                if (!isListCurrent)
+                {
+                    listed = await ListAsync(cancellationToken).ConfigureAwait(false);
+                }
+
+                var isFirst = Inspect(listed, target.Mode).Blockers.Count == 0;
                 Acquisition = isFirst ? response : null;
                 return isFirst || freeAt is null;
             }
@@ -108,9 +112,15 @@ internal sealed class Ticket(IKvClient kv, IWatchClient watch, LockTarget target
                 }
 
                 await ReportHolderAsync(onWaiting, cancellationToken).ConfigureAwait(false);
-                await (blockers is [var upgrade] && LockMode.MustYield(own, upgrade)
-                    ? SendAsync(Rewrite(own, wanted, Compare.Unchanged(upgrade)), cancellationToken)
-                    : WaitForChangeAsync(blockers, listed.Header.Revision, cancellationToken)).ConfigureAwait(false);
+                if (blockers is [var upgrade] && LockMode.MustYield(own, upgrade))
+                {
+                    await SendAsync(Rewrite(own, wanted, Compare.Unchanged(upgrade)), cancellationToken)
+                        .ConfigureAwait(false);
+                }
+                else
+                {
+                    await WaitForChangeAsync(blockers, listed.Header.Revision, cancellationToken).ConfigureAwait(false);
+                }
             }
             catch (QuorateException error) when (Outage.IsTransient(error)
                 || error.Reason is QuorateErrorReason.Compacted or QuorateErrorReason.OutcomeUnknown)

@@ -45,9 +45,12 @@ internal sealed partial class TlsHandshake(EndpointAddress address, TlsSettings 
                 throw;
             }
 
-            throw _rejection is not null ? new TlsFailure(_rejection)
-                : AlertOf(e) is not null ? ExplainRejection(e)
-                : new NoResponseException(e);
+            if (_rejection is not null)
+            {
+                throw new TlsFailure(_rejection);
+            }
+
+            throw AlertOf(e) is not null ? ExplainRejection(e) : new NoResponseException(e);
         }
     }
 
@@ -76,9 +79,16 @@ internal sealed partial class TlsHandshake(EndpointAddress address, TlsSettings 
     }
 
     // .NET reports an alert only as text: OpenSSL's "tlsv1 alert unknown ca", or "TLS alert: 'UnknownCA'" on Windows.
-    private static string? AlertOf(Exception? error) => error is null ? null
-        : Alert().Match(error.Message) is { Success: true } alert ? alert.Groups[1].Value
-        : AlertOf(error.InnerException);
+    private static string? AlertOf(Exception? error)
+    {
+        if (error is null)
+        {
+            return null;
+        }
+
+        var alert = Alert().Match(error.Message);
+        return alert.Success ? alert.Groups[1].Value : AlertOf(error.InnerException);
+    }
 
     [GeneratedRegex(@"\balert:? '?([A-Za-z][A-Za-z ]*)")]
     private static partial Regex Alert();
@@ -99,9 +109,18 @@ internal sealed partial class TlsHandshake(EndpointAddress address, TlsSettings 
         var server = new PresentedCertificate(certificate, chain.ChainPolicy.ExtraStore);
         var verifier = new ChainVerifier(
             _authorities.Count > 0 ? _authorities : null, [CertificateRules.ServerAuth], DateTimeOffset.UtcNow);
-        return verifier.Verify(server) is { } error ? $"the server's {error.Message}"
-            : server.IsFor(_host) ? null
-            : server.HasSans ? $"the server's certificate is valid for {server.Hosts}, not for {_host}"
+        if (verifier.Verify(server) is { } error)
+        {
+            return $"the server's {error.Message}";
+        }
+
+        if (server.IsFor(_host))
+        {
+            return null;
+        }
+
+        return server.HasSans
+            ? $"the server's certificate is valid for {server.Hosts}, not for {_host}"
             : $"the server's certificate is not valid for {_host}: {server.SansText}";
     }
 }

@@ -60,8 +60,18 @@ internal sealed class TlsSettings
 
     private static (string, string)[] Source(string setting, string? path) => path is null ? [] : [(setting, path)];
 
-    private SslStreamCertificateContext? LoadIdentity(TlsFile[] files) =>
-        files.Length > 0 ? CertificateFiles.LoadKeyPair(files[0], files[^1], Options.IntermediateCertificates)
-        : Options.Certificate is { } own ? OwnCertificate.CreateContext(own, Options.IntermediateCertificates ?? [])
-        : null;
+    private SslStreamCertificateContext? LoadIdentity(TlsFile[] files)
+    {
+        if (files.Length > 0)
+        {
+            return CertificateFiles.LoadKeyPair(files[0], files[^1], Options.IntermediateCertificates);
+        }
+
+        if (Options.Certificate is { } own)
+        {
+            return OwnCertificate.CreateContext(own, Options.IntermediateCertificates ?? []);
+        }
+
+        return null;
+    }
 }
