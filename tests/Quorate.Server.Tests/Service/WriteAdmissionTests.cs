@@ -7,10 +7,7 @@ using Quorate.Server.Tests.Http;
 
 namespace Quorate.Server.Tests.Service;
 
-/// <summary>
-/// A write that reads no stored value is admitted synchronously, and any other write asynchronously. Both forms must
-/// apply the same checks.
-/// </summary>
+/// <summary>A write passes the same checks whether or not its admission has to wait.</summary>
 public sealed class WriteAdmissionTests
 {
     private const int QuotaBytes = 10_000;
