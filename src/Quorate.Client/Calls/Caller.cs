@@ -86,7 +86,8 @@ internal sealed class Caller(EndpointPool endpoints, LeaderFinder leader, Quorat
             ICallFault fault;
             var session = logsIn ? endpoint.Session : null;
             Login? login = null;
-            var (isSent, isInDoubt) = (false, tries is { IsInDoubt: true });
+            var isSent = false;
+            var isInDoubt = tries is { IsInDoubt: true };
             var headers = observed?.BeginAttempt(endpoint, _defaultHeaders) ?? _defaultHeaders;
             endpoint.Detector?.OnCallStarted();
             try

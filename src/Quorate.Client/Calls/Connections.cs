@@ -69,7 +69,8 @@ internal static class Connections
     public static async Task<Stream> OpenAsync(
         EndpointAddress address, QuorateClientOptions options, CancellationToken cancellationToken)
     {
-        var (dialer, timeout) = (options.Dialer, options.ConnectTimeout);
+        var dialer = options.Dialer;
+        var timeout = options.ConnectTimeout;
         try
         {
             var connecting = address.SocketPath is { } path

@@ -15,7 +15,8 @@ internal sealed class Endpoint : IDisposable
     /// <summary>An in-process endpoint.</summary>
     public Endpoint(string name, CallInvoker calls, Session? session)
     {
-        (Name, Session) = (name, session);
+        Name = name;
+        Session = session;
         Login = new(calls);
         calls = Wrap(calls);
         (History, Policies) = (new(calls), new(calls));
@@ -34,7 +35,8 @@ internal sealed class Endpoint : IDisposable
         string name, EndpointAddress address, QuorateClientOptions options, Session? session, Traffic traffic)
         : this(name, Connections.ForGrpc(address, options, traffic), session)
     {
-        (Address, Traffic) = (address, traffic);
+        Address = address;
+        Traffic = traffic;
         Http = Connections.ForHttp(address, options, traffic);
         WithholdsCredentials = session is null && options.Credentials is not null;
         Diagnosis = new TlsDiagnosis(address, options, traffic);

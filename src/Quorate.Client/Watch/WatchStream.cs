@@ -145,7 +145,8 @@ internal sealed class WatchStream(Caller caller, QuorateClientOptions options, M
     {
         // Yield first, so that the caller that adds a watch does not wait for the stream to open.
         await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
-        var (failures, tlsFaultsInRow) = (0, 0);
+        var failures = 0;
+        var tlsFaultsInRow = 0;
         while (Open() is { } requests)
         {
             var endpoint = caller.Endpoints.Current;
@@ -328,7 +329,8 @@ internal sealed class WatchStream(Caller caller, QuorateClientOptions options, M
             return;
         }
 
-        (watcher.Stream, watcher.Id) = (this, NoWatcher);
+        watcher.Stream = this;
+        watcher.Id = NoWatcher;
         watcher.State = WatcherState.Waiting;
         _waiting.Enqueue(watcher);
         CreateNext();

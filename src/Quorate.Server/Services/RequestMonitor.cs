@@ -62,7 +62,9 @@ internal sealed class RequestMonitor(
     /// <summary>Records the outcome of a proposal.</summary>
     public void Proposed(Command command, in ProposeOutcome outcome, CallOptions options)
     {
-        var (deadline, caller, keys) = (options.Deadline, options.Caller, Privilege.FirstKeysOf(command));
+        var deadline = options.Deadline;
+        var caller = options.Caller;
+        var keys = Privilege.FirstKeysOf(command);
         OnKeys(caller, keys);
         if (outcome is { IsDone: true, Result.Error: ApplyError.LimitExceeded })
         {
@@ -189,7 +191,8 @@ internal sealed class RequestMonitor(
             return [new Step(first, began, now)];
         }
 
-        var (committed, turn) = (Math.Max(began, apply.Committed), Math.Max(began, apply.Began));
+        var committed = Math.Max(began, apply.Committed);
+        var turn = Math.Max(began, apply.Began);
         return
         [
             new Step(first, began, committed), new Step("apply queue", committed, turn),
@@ -213,7 +216,8 @@ internal sealed class RequestMonitor(
                 NameOf(caller));
         }
 
-        var (wall, now) = (time.GetUtcNow(), time.GetTimestamp());
+        var wall = time.GetUtcNow();
+        var now = time.GetTimestamp();
         foreach (var step in IsTraced ? steps : [])
         {
             using var span = ServerTraces.Source.StartActivity(

@@ -15,14 +15,19 @@ internal sealed class FolderListing : IRangeSink
     private readonly PageQuery _query;
     private byte[]? _folder;
 
-    private FolderListing(ReadView view, PageQuery query) => (_view, _query) = (view, query);
+    private FolderListing(ReadView view, PageQuery query)
+    {
+        _view = view;
+        _query = query;
+    }
 
     ValueUse IRangeSink.Values => ValueUse.None;
 
     /// <summary>Reads one page.</summary>
     public static KeyPage Read(ReadView view, SpanSet readable, PageQuery query)
     {
-        var (listing, scanner) = (new FolderListing(view, query), new KeyScanner(view, readable, EntriesMax));
+        var listing = new FolderListing(view, query);
+        var scanner = new KeyScanner(view, readable, EntriesMax);
         var rest = query.Rest;
         var cursor = scanner.Scan(rest, listing);
         while (listing._folder is { } folder)

@@ -21,7 +21,9 @@ internal sealed record KeySearch(string Text, bool InValues = false, bool WithDe
     {
         using var values = new ValueReader(view.Root.Segments);
         List<KeySummary> found = [];
-        var (visits, examined, bytes) = (0, 0, 0L);
+        var visits = 0;
+        var examined = 0;
+        var bytes = 0L;
         var previous = ReadOnlySpan<byte>.Empty;
         byte[]? cursor = null;
         foreach (var latest in readable.Intersect(query.Rest).SelectMany(view.History.Keys))

@@ -17,7 +17,8 @@ internal sealed class LeaseListing(ReadView view, UserPermissions user, Func<Lea
     /// </summary>
     public LeasePage List(long from, int limit)
     {
-        var (leases, first) = (view.Leases.Leases, view.Leases.CountBefore(from));
+        var leases = view.Leases.Leases;
+        var first = view.Leases.CountBefore(from);
         if (!user.IsRoot)
         {
             leases = [.. leases.Where(IsVisible)];

@@ -21,7 +21,8 @@ internal sealed class LockListing : IRangeSink
     public static LockPage Read(
         ReadView view, UserPermissions user, Func<Lease, ReadView, LeaseFound> timeOf, byte[] cursor, int limit)
     {
-        var (leased, readable) = (view.Root.Leased.All, user.Readable);
+        var leased = view.Root.Leased.All;
+        var readable = user.Readable;
         var queues = new SortedSet<ReadOnlyMemory<byte>>(KeyRange.Order);
         foreach (var (lease, key) in leased.Take(LeasedKeysMax))
         {

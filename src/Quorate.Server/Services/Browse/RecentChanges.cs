@@ -16,7 +16,8 @@ internal static class RecentChanges
     /// <summary>Reads the changes after a revision.</summary>
     public static ChangePage Read(ReadView view, SpanSet readable, byte[] prefix, long after)
     {
-        var (range, now) = (new KeySpan(prefix, KeyRange.PrefixEnd(prefix)), view.Revision.Value);
+        var range = new KeySpan(prefix, KeyRange.PrefixEnd(prefix));
+        var now = view.Revision.Value;
         if (after >= now)
         {
             return new ChangePage(view.Revision, [], IsComplete: true);
@@ -51,7 +52,9 @@ internal static class RecentChanges
     private static ChangePage Collect(ReadView view, SpanSet scope, ChangeReader reader)
     {
         // Keep the positions of the latest matches in a ring buffer, and copy only those changes afterwards.
-        var (latest, records, matches) = (new ChangeReader.Mark[ChangesMax], 0, 0);
+        var latest = new ChangeReader.Mark[ChangesMax];
+        var records = 0;
+        var matches = 0;
         for (; records < RecordsMax && reader.MoveNext(); records++)
         {
             if (scope.Contains(reader.Key))

@@ -155,7 +155,8 @@ internal sealed class EditCalls(KvCalls kv, HistoryCalls history)
     private Outcome<PendingCopy<Planned>> Plan(
         ReadContext context, KeyEdit edit, bool isDryRun, ReadOnlyMemory<byte> preview, EditAttempts attempts)
     {
-        var (view, options) = (context.View, context.Options);
+        var view = context.View;
+        var options = context.Options;
         byte[] id = [];
         if (!isDryRun && !options.RequestId.IsEmpty && FindEarlier(view, edit, options, out id) is { } earlier)
         {

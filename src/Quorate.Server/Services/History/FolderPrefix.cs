@@ -53,8 +53,8 @@ internal static class FolderPrefix
     public static List<string> CheckCopy(
         Name source, Name destination, IEnumerable<Name> keys, Predicate<Name>? exists = null)
     {
-        var (isJoined, isDoubled) =
-            (IsFolder(source) && EndsInName(destination.Span), EndsInName(source.Span) && IsFolder(destination));
+        var isJoined = IsFolder(source) && EndsInName(destination.Span);
+        var isDoubled = EndsInName(source.Span) && IsFolder(destination);
         var misnamed = (isJoined || isDoubled ? keys : [])
             .Where(key => key.Length > source.Length && IsSeparator(key.Span[source.Length]) == isDoubled);
         return

@@ -31,7 +31,8 @@ internal static class HistoryRead
 
         public async ValueTask<Outcome<T>> RunAsync(ReadContext context)
         {
-            var (options, isCold) = (context.Options, ValueReads.MayBeCold(context.View));
+            var options = context.Options;
+            var isCold = ValueReads.MayBeCold(context.View);
             options.CallerGone.ThrowIfCancellationRequested();
             if (!(await context.Values.RunAsync(isCold, context, select, options)).TryGet(out var copy, out var error))
             {

@@ -75,7 +75,8 @@ internal sealed class RangeReading
             await _pipeline.Values.Scheduler.SwitchToAsync(WorkKind.Read);
         }
 
-        var (view, error) = (_pinned, _pipeline.StopError);
+        var view = _pinned;
+        var error = _pipeline.StopError;
         if (error is not null
             || (view is null && !_pipeline.Open(Privilege.Read(_rest), _options.Caller).TryGet(out view, out error)))
         {
@@ -187,7 +188,8 @@ internal sealed class RangeReading
                 var reading = new RangeReading(context, Cut(view, query)) { Count = counted?.Count };
                 if (isPinned)
                 {
-                    (reading._pinned, view) = (view, null);
+                    reading._pinned = view;
+                    view = null;
                 }
 
                 return new(reading);

@@ -70,7 +70,8 @@ internal readonly struct TxnRead(TxnCommand txn) : IRead<ApplyResult>
     /// <inheritdoc/>
     public async ValueTask<Outcome<ApplyResult>> RunAsync(ReadContext context)
     {
-        var (view, options) = (context.View, context.Options);
+        var view = context.View;
+        var options = context.Options;
         var isCold = txn.Compares.Any(compare => compare.Target == CompareTarget.Value
             && ValueReads.IsCold(view, new(compare.Key, compare.RangeEnd), options));
         var planned = await context.Values.RunAsync(

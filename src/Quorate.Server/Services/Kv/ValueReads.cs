@@ -58,7 +58,8 @@ internal sealed class ValueReads(WorkScheduler scheduler, TimeProvider time, ILo
             return null;
         }
 
-        var (rejection, budget) = (memory.Reject(wasApplied), memory.Account.Budget.Limit);
+        var rejection = memory.Reject(wasApplied);
+        var budget = memory.Account.Budget.Limit;
         if (bytes > memory.MaxBytes && TryClaimLog(ref _sizeLoggedAt))
         {
             logger.ResponseTooLarge(options.Caller.ToString(), budget);

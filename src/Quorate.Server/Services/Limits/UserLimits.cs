@@ -74,7 +74,8 @@ internal sealed class UserLimits(
     /// </summary>
     public async ValueTask<Outcome<ApplyResult>> GrantAsync(KvCalls kv, LeaseGrantCommand grant, CallOptions options)
     {
-        var (name, limit) = (UserRules.NameOf(options.Caller), rules.Find(options.Caller));
+        var name = UserRules.NameOf(options.Caller);
+        var limit = rules.Find(options.Caller);
         if (!_leases.TryBegin(name, limit?.Policy.MaxLeases ?? 0)
             && await BeginAtLimitAsync(name, limit!, options) is { } error)
         {

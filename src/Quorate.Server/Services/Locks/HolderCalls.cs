@@ -245,7 +245,8 @@ internal sealed class HolderCalls(
                 return at;
             }
 
-            var (ahead, own) = (WatchDelete(older.Key, at, options), WatchDelete(ticket.Key, at, options));
+            var ahead = WatchDelete(older.Key, at, options);
+            var own = WatchDelete(ticket.Key, at, options);
             using var first = ahead.Rejected is null ? ahead.Value : null;
             using var second = own.Rejected is null ? own.Value : null;
             if ((ahead.Rejected ?? own.Rejected) is { } unavailable)

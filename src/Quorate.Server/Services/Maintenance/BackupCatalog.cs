@@ -76,7 +76,8 @@ internal sealed partial class BackupCatalog(
     {
         CleanUp(() => destination.DeleteUnfinished(IsAbandoned, cancellationToken));
         var name = new BackupName(status.Raft.Self, (uint)status.DirectoryId, now, revision, options.Gzip);
-        var (file, expectedBytes) = (name.ToString(), 0L);
+        var file = name.ToString();
+        var expectedBytes = 0L;
         var measured = pieces.Select(piece =>
         {
             expectedBytes = Math.Max(expectedBytes, piece.Bytes.Length + piece.Remaining);

@@ -80,7 +80,8 @@ internal sealed partial class BackupScheduler(
     {
         Thread.CurrentThread.Name = "quorate-backup";
         SegmentFile.WaitForRepairsOnThisThread();
-        var (next, wasStandby) = (TimeSpan.Zero, IsStandby);
+        var next = TimeSpan.Zero;
+        var wasStandby = IsStandby;
         while (!stopping.IsCancellationRequested)
         {
             var isStandby = IsStandby;
@@ -172,7 +173,8 @@ internal sealed partial class BackupScheduler(
 
     private TimeSpan OnFailed(Exception error)
     {
-        var (reason, pause) = (error.Message.TrimEnd('.'), catalog.Unverified > UnverifiedMax ? Interval : Pause);
+        var reason = error.Message.TrimEnd('.');
+        var pause = catalog.Unverified > UnverifiedMax ? Interval : Pause;
         var isExpected = error is IOException or UnauthorizedAccessException or StorageException
             or InvalidDataException or OperationCanceledException;
         _error = reason;

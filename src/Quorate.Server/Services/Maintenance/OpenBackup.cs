@@ -35,7 +35,9 @@ internal sealed class OpenBackup(ReadView view, IHostedMember member, ValueReads
             values.ReportShortenedBackup(start);
         }
 
-        var (commit, committedAt, rest) = (member.Raft.Commit, 0L, TimeSpan.Zero);
+        var commit = member.Raft.Commit;
+        var committedAt = 0L;
+        var rest = TimeSpan.Zero;
         var began = Stopwatch.GetTimestamp();
         foreach (var piece in BackupStream.Of(view, cancellationToken))
         {
@@ -66,7 +68,8 @@ internal sealed class OpenBackup(ReadView view, IHostedMember member, ValueReads
     // single voter or no leader, such a repair is unlikely, so it scans all files.
     private Revision FindIntactHistory(CancellationToken cancellationToken)
     {
-        var (raft, start) = (member.Raft, view.Root.Floors.Lowest);
+        var raft = member.Raft;
+        var start = view.Root.Floors.Lowest;
         var isAlone = raft.Config.Voters.Length == 1 || raft.Leader == NodeId.None;
         var segments = view.Root.Segments?.Files ?? [];
         foreach (var segment in segments.Where(segment => isAlone || segment.File.Damage != SegmentDamage.None))

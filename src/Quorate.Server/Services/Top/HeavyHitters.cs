@@ -38,7 +38,8 @@ internal sealed class HeavyHitters<TKey>
         var first = hash & (Capacity - SetSize);
         var hashes = _hashes.AsSpan(first, SetSize);
         var weights = _weights.AsSpan(first, SetSize);
-        var (lightest, least) = (first, long.MaxValue);
+        var lightest = first;
+        var least = long.MaxValue;
         for (var i = 0; i < SetSize; i++)
         {
             if (hashes[i] == hash && Holds(first + i, key))

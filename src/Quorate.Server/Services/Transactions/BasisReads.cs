@@ -115,7 +115,8 @@ internal sealed class BasisReads(IHostedMember member, KvCalls kv, Attempts atte
         Basis basis, Privilege needed, Func<ReadView, ValueTask<Outcome<T>>> committed,
         Func<ReadView, ValueTask<T?>>? ahead, CallOptions options)
     {
-        var (tail, local) = (basis.Tail, options with { Level = ReadLevel.Stale });
+        var tail = basis.Tail;
+        var local = options with { Level = ReadLevel.Stale };
         do
         {
             var least = tail.Index == 0 ? basis.Revision : Revision.None;

@@ -22,7 +22,8 @@ internal sealed class TokenRenewer : IDisposable
     public TokenRenewer(
         IHostedMember member, SimpleTokenTracker tokens, TimeSpan ttl, TimeProvider time, Supervisor supervisor)
     {
-        (_member, _tokens) = (member, tokens);
+        _member = member;
+        _tokens = tokens;
         var interval = TimeSpan.FromSeconds(Math.Clamp(ttl.TotalSeconds / ChecksPerTtl, 0.1, 5));
         _timer = time.CreateTimer(
             state => _ = supervisor.TryRunAsync("token renewal", RenewAsync, default), null, interval, interval);

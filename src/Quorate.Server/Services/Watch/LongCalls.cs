@@ -17,7 +17,8 @@ internal sealed class LongCalls : IDisposable
     /// <param name="stopping">Cancelled when the node stops or fails.</param>
     public LongCalls(StreamMonitor monitor, TimeProvider time, CancellationToken stopping)
     {
-        (Monitor, _stopping) = (monitor, stopping);
+        Monitor = monitor;
+        _stopping = stopping;
         _timer = monitor.StartTimer(time);
     }
 

@@ -28,7 +28,12 @@ internal sealed class WatchCalls : IDisposable
         IHostedMember member, Authorizer auth, UserLimits limits, ValueReads values, TimeProvider time,
         CancellationToken stopping)
     {
-        (_member, _auth, _limits, _values, _time, Stopping) = (member, auth, limits, values, time, stopping);
+        _member = member;
+        _auth = auth;
+        _limits = limits;
+        _values = values;
+        _time = time;
+        Stopping = stopping;
         _timer = new StatusTimer(member, time, RecheckInterval, () => _auth.Table != _checked, Recheck);
     }
 

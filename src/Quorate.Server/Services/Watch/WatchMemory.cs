@@ -74,7 +74,8 @@ internal sealed class WatchMemory(MemoryReservation response, Action resume) : I
             if (!_isDisposed && (prepaid == required || _account.TryAdd(MemoryUse.Data, required - prepaid, prepaid)))
             {
                 _account.Add(MemoryUse.Data, bytes - required);
-                (_setAside, _queued) = (_setAside - prepaid, _queued + bytes);
+                _setAside = _setAside - prepaid;
+                _queued = _queued + bytes;
                 return true;
             }
 
@@ -112,7 +113,10 @@ internal sealed class WatchMemory(MemoryReservation response, Action resume) : I
         {
             _account.Add(MemoryUse.Watches, -_watchers);
             _account.Add(MemoryUse.Data, -_queued - _setAside);
-            (_watchers, _queued, _setAside, _isDisposed) = (0, 0, 0, true);
+            _watchers = 0;
+            _queued = 0;
+            _setAside = 0;
+            _isDisposed = true;
         }
     }
 
@@ -131,7 +135,8 @@ internal sealed class WatchMemory(MemoryReservation response, Action resume) : I
                 return _isDisposed;
             }
 
-            (_setAside, _isWaiting) = (_setAside + bytes, false);
+            _setAside = _setAside + bytes;
+            _isWaiting = false;
         }
 
         resume();
