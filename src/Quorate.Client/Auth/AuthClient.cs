@@ -23,7 +23,7 @@ internal sealed class AuthClient(Caller caller) : IAuthClient
     {
         var (response, from) = await caller.AskAsync(
             static (endpoint, request, limits) => endpoint.Auth.AuthStatusAsync(request, limits).ResponseAsync,
-            new AuthStatusRequest(), isHarmlessTwice: true, cancellationToken).ConfigureAwait(false);
+            new AuthStatusRequest(), isIdempotent: true, cancellationToken).ConfigureAwait(false);
         return new AuthStatusAnswer(caller.HeaderOf(from, response.Header), response.Enabled, response.AuthRevision);
     }
 
@@ -33,7 +33,7 @@ internal sealed class AuthClient(Caller caller) : IAuthClient
         var (response, from) = await caller.AskAsync(
             static (endpoint, request, limits) => endpoint.Login.AuthenticateAsync(request, limits).ResponseAsync,
             new AuthenticateRequest { Name = user, Password = password },
-            isHarmlessTwice: true, logsIn: false, cancellationToken).ConfigureAwait(false);
+            isIdempotent: true, logsIn: false, cancellationToken).ConfigureAwait(false);
         return new TokenAnswer(caller.HeaderOf(from, response.Header), response.Token);
     }
 
@@ -52,7 +52,7 @@ internal sealed class AuthClient(Caller caller) : IAuthClient
     {
         var (response, from) = await caller.AskAsync(
             static (endpoint, request, limits) => endpoint.Auth.UserGetAsync(request, limits).ResponseAsync,
-            new AuthUserGetRequest { Name = user }, isHarmlessTwice: true, cancellationToken).ConfigureAwait(false);
+            new AuthUserGetRequest { Name = user }, isIdempotent: true, cancellationToken).ConfigureAwait(false);
         return new UserAnswer(caller.HeaderOf(from, response.Header), [.. response.Roles]);
     }
 
@@ -60,7 +60,7 @@ internal sealed class AuthClient(Caller caller) : IAuthClient
     {
         var (response, from) = await caller.AskAsync(
             static (endpoint, request, limits) => endpoint.Auth.UserListAsync(request, limits).ResponseAsync,
-            new AuthUserListRequest(), isHarmlessTwice: true, cancellationToken).ConfigureAwait(false);
+            new AuthUserListRequest(), isIdempotent: true, cancellationToken).ConfigureAwait(false);
         return new UserListAnswer(caller.HeaderOf(from, response.Header), [.. response.Users]);
     }
 
@@ -99,7 +99,7 @@ internal sealed class AuthClient(Caller caller) : IAuthClient
     {
         var (response, from) = await caller.AskAsync(
             static (endpoint, request, limits) => endpoint.Auth.RoleGetAsync(request, limits).ResponseAsync,
-            new AuthRoleGetRequest { Role = role }, isHarmlessTwice: true, cancellationToken).ConfigureAwait(false);
+            new AuthRoleGetRequest { Role = role }, isIdempotent: true, cancellationToken).ConfigureAwait(false);
         return new RoleAnswer(caller.HeaderOf(from, response.Header), [.. response.Perm.Select(Of)]);
     }
 
@@ -107,7 +107,7 @@ internal sealed class AuthClient(Caller caller) : IAuthClient
     {
         var (response, from) = await caller.AskAsync(
             static (endpoint, request, limits) => endpoint.Auth.RoleListAsync(request, limits).ResponseAsync,
-            new AuthRoleListRequest(), isHarmlessTwice: true, cancellationToken).ConfigureAwait(false);
+            new AuthRoleListRequest(), isIdempotent: true, cancellationToken).ConfigureAwait(false);
         return new RoleListAnswer(caller.HeaderOf(from, response.Header), [.. response.Roles]);
     }
 
@@ -139,7 +139,7 @@ internal sealed class AuthClient(Caller caller) : IAuthClient
     {
         var (response, from) = await caller.AskAsync(
             (endpoint, request, limits) => send(endpoint.Auth, request, limits).ResponseAsync,
-            request, isHarmlessTwice: false, cancellationToken).ConfigureAwait(false);
+            request, isIdempotent: false, cancellationToken).ConfigureAwait(false);
         return new Answer(caller.HeaderOf(from, headerOf(response)));
     }
 

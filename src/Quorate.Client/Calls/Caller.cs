@@ -46,33 +46,33 @@ internal sealed class Caller(EndpointPool endpoints, LeaderFinder leader, Quorat
     /// <summary>Makes a call, and retries it within the call timeout.</summary>
     /// <param name="attempt">Makes one attempt.</param>
     /// <param name="what">The argument of each attempt.</param>
-    /// <param name="isHarmlessTwice">Whether the call is idempotent.</param>
+    /// <param name="isIdempotent">Whether the call is idempotent.</param>
     /// <param name="cancellationToken">Cancels the call.</param>
     /// <exception cref="QuorateException">The call failed.</exception>
     public ValueTask<Answered<T>> AskAsync<TWhat, T>(
-        Func<Endpoint, TWhat, CallOptions, Task<T>> attempt, TWhat what, bool isHarmlessTwice,
+        Func<Endpoint, TWhat, CallOptions, Task<T>> attempt, TWhat what, bool isIdempotent,
         CancellationToken cancellationToken) =>
-        AskAsync(attempt, what, isHarmlessTwice, logsIn: true, cancellationToken);
+        AskAsync(attempt, what, isIdempotent, logsIn: true, cancellationToken);
 
     /// <summary>
     /// Makes a call with retries. Set <c>logsIn</c> to false to skip the login, if the <c>attempt</c> delegate supplies
     /// its own credentials or needs none.
     /// </summary>
     public ValueTask<Answered<T>> AskAsync<TWhat, T>(
-        Func<Endpoint, TWhat, CallOptions, Task<T>> attempt, TWhat what, bool isHarmlessTwice, bool logsIn,
+        Func<Endpoint, TWhat, CallOptions, Task<T>> attempt, TWhat what, bool isIdempotent, bool logsIn,
         CancellationToken cancellationToken) => _telemetry.IsEnabled
-        ? ObserveAnyAsync(attempt, what, isHarmlessTwice, logsIn, cancellationToken)
-        : AskAnyAsync(attempt, what, isHarmlessTwice, logsIn, observed: null, cancellationToken);
+        ? ObserveAnyAsync(attempt, what, isIdempotent, logsIn, cancellationToken)
+        : AskAnyAsync(attempt, what, isIdempotent, logsIn, observed: null, cancellationToken);
 
     // A separate method, so that a call without telemetry listeners does not allocate the closure.
     private ValueTask<Answered<T>> ObserveAnyAsync<TWhat, T>(
-        Func<Endpoint, TWhat, CallOptions, Task<T>> attempt, TWhat what, bool isHarmlessTwice, bool logsIn,
+        Func<Endpoint, TWhat, CallOptions, Task<T>> attempt, TWhat what, bool isIdempotent, bool logsIn,
         CancellationToken cancellationToken) => _telemetry.ObserveAsync<TWhat, T>(
-        observed => AskAnyAsync(attempt, what, isHarmlessTwice, logsIn, observed, cancellationToken));
+        observed => AskAnyAsync(attempt, what, isIdempotent, logsIn, observed, cancellationToken));
 
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     private async ValueTask<Answered<T>> AskAnyAsync<TWhat, T>(
-        Func<Endpoint, TWhat, CallOptions, Task<T>> attempt, TWhat what, bool isHarmlessTwice, bool logsIn,
+        Func<Endpoint, TWhat, CallOptions, Task<T>> attempt, TWhat what, bool isIdempotent, bool logsIn,
         ObservedCall? observed, CancellationToken cancellationToken)
     {
         endpoints.Monitor.ThrowIfRejecting();
@@ -144,7 +144,7 @@ internal sealed class Caller(EndpointPool endpoints, LeaderFinder leader, Quorat
             }
 
             var isEdit = what is Protocol.V1.EditOptions;
-            tries ??= new Tries(endpoints, options, isHarmlessTwice, startedAt) { IsPlannedAgain = isEdit };
+            tries ??= new Tries(endpoints, options, isIdempotent, startedAt) { IsPlannedAgain = isEdit };
             var next = await tries.AfterAsync(fault, endpoint, isEdit || write is { HasId: true }, cancellationToken)
                 .ConfigureAwait(false);
             endpoints.Logger.Retrying(OperationName<TWhat, T>.Value, endpoint.Name, fault.Reason, next.Name);

@@ -6,9 +6,9 @@ namespace Quorate.Client.Calls;
 /// <summary>The retry policy: tracks the failed attempts of one call, and decides whether and where to retry.</summary>
 /// <param name="endpoints">The endpoints to try.</param>
 /// <param name="options">The time limits.</param>
-/// <param name="isHarmlessTwice">Whether the call is idempotent.</param>
+/// <param name="isIdempotent">Whether the call is idempotent.</param>
 /// <param name="startedAt">When the call began.</param>
-internal sealed class Tries(EndpointPool endpoints, QuorateClientOptions options, bool isHarmlessTwice, long startedAt)
+internal sealed class Tries(EndpointPool endpoints, QuorateClientOptions options, bool isIdempotent, long startedAt)
 {
     private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan PauseMax = TimeSpan.FromSeconds(1);
@@ -50,7 +50,7 @@ internal sealed class Tries(EndpointPool endpoints, QuorateClientOptions options
     {
         // ExplainAsync can contact the failed endpoint to find out whether it expects TLS. Skip that probe if the call
         // is idempotent and can move on to an untried endpoint.
-        var mayProbe = !isHarmlessTwice || _failures + 1 >= endpoints.Count;
+        var mayProbe = !isIdempotent || _failures + 1 >= endpoints.Count;
         fault = await failed.ExplainAsync(fault, mayProbe, Left, cancellationToken).ConfigureAwait(false);
         _tlsFaultsInRow = fault is TlsFault ? _tlsFaultsInRow + 1 : 0;
 
@@ -60,7 +60,7 @@ internal sealed class Tries(EndpointPool endpoints, QuorateClientOptions options
         {
             _unconfirmed = null;
         }
-        else if (!fault.IsNotDone && !isHarmlessTwice)
+        else if (!fault.IsNotDone && !isIdempotent)
         {
             _unconfirmed ??= (fault, failed);
         }

@@ -13,7 +13,7 @@ internal sealed class ClusterClient(Caller caller) : IClusterClient
         var (response, from) = await caller.AskAsync(
             static (endpoint, request, limits) => endpoint.Cluster.MemberListAsync(request, limits).ResponseAsync,
             new MemberListRequest { Linearizable = !isStaleAllowed },
-            isHarmlessTwice: true, cancellationToken).ConfigureAwait(false);
+            isIdempotent: true, cancellationToken).ConfigureAwait(false);
         return MembersOf(from, response.Header, response.Members);
     }
 
@@ -24,7 +24,7 @@ internal sealed class ClusterClient(Caller caller) : IClusterClient
         var (response, from) = await caller.AskAsync(
             static (endpoint, request, limits) => endpoint.Cluster.MemberAddAsync(request, limits).ResponseAsync,
             new MemberAddRequest { PeerURLs = { peerUrls }, IsLearner = isLearner },
-            isHarmlessTwice: false, cancellationToken).ConfigureAwait(false);
+            isIdempotent: false, cancellationToken).ConfigureAwait(false);
         var (header, members) = MembersOf(from, response.Header, response.Members);
         return new AddedMemberAnswer(header, Of(response.Member), members);
     }
@@ -35,7 +35,7 @@ internal sealed class ClusterClient(Caller caller) : IClusterClient
         var (response, from) = await caller.AskAsync(
             static (endpoint, request, limits) => endpoint.Cluster.MemberRemoveAsync(request, limits).ResponseAsync,
             new MemberRemoveRequest { ID = id },
-            isHarmlessTwice: false, cancellationToken).ConfigureAwait(false);
+            isIdempotent: false, cancellationToken).ConfigureAwait(false);
         return MembersOf(from, response.Header, response.Members);
     }
 
@@ -46,7 +46,7 @@ internal sealed class ClusterClient(Caller caller) : IClusterClient
         var (response, from) = await caller.AskAsync(
             static (endpoint, request, limits) => endpoint.Cluster.MemberUpdateAsync(request, limits).ResponseAsync,
             new MemberUpdateRequest { ID = id, PeerURLs = { peerUrls } },
-            isHarmlessTwice: false, cancellationToken).ConfigureAwait(false);
+            isIdempotent: false, cancellationToken).ConfigureAwait(false);
         return MembersOf(from, response.Header, response.Members);
     }
 
@@ -56,7 +56,7 @@ internal sealed class ClusterClient(Caller caller) : IClusterClient
         var (response, from) = await caller.AskAsync(
             static (endpoint, request, limits) => endpoint.Cluster.MemberPromoteAsync(request, limits).ResponseAsync,
             new MemberPromoteRequest { ID = id },
-            isHarmlessTwice: false, cancellationToken).ConfigureAwait(false);
+            isIdempotent: false, cancellationToken).ConfigureAwait(false);
         return MembersOf(from, response.Header, response.Members);
     }
 

@@ -65,7 +65,7 @@ internal sealed class MaintenanceClient(Caller caller, QuorateClientOptions opti
     public async Task MoveLeaderAsync(ulong id, CancellationToken cancellationToken = default) =>
         await caller.AskAsync(
             static (endpoint, request, limits) => endpoint.Maintenance.MoveLeaderAsync(request, limits).ResponseAsync,
-            new MoveLeaderRequest { TargetID = id }, isHarmlessTwice: false, cancellationToken).ConfigureAwait(false);
+            new MoveLeaderRequest { TargetID = id }, isIdempotent: false, cancellationToken).ConfigureAwait(false);
 
     /// <inheritdoc/>
     public Task<AlarmListAnswer> GetAlarmsAsync(CancellationToken cancellationToken = default) =>
@@ -82,7 +82,7 @@ internal sealed class MaintenanceClient(Caller caller, QuorateClientOptions opti
         var (response, from) = await caller.AskAsync(
             static (endpoint, request, limits) => endpoint.Maintenance.DowngradeAsync(request, limits).ResponseAsync,
             new DowngradeRequest { Action = (DowngradeRequest.Types.DowngradeAction)step, Version = version },
-            isHarmlessTwice: step == DowngradeStep.Validate, cancellationToken).ConfigureAwait(false);
+            isIdempotent: step == DowngradeStep.Validate, cancellationToken).ConfigureAwait(false);
         return new DowngradeAnswer(caller.HeaderOf(from, response.Header), response.Version);
     }
 
@@ -92,7 +92,7 @@ internal sealed class MaintenanceClient(Caller caller, QuorateClientOptions opti
         var (response, from) = await caller.AskAsync(
             static (endpoint, request, limits) => endpoint.Maintenance.AlarmAsync(request, limits).ResponseAsync,
             new AlarmRequest { Action = action, MemberID = alarm.MemberId, Alarm = (AlarmType)alarm.Cause },
-            isHarmlessTwice: action == AlarmAction.Get, cancellationToken).ConfigureAwait(false);
+            isIdempotent: action == AlarmAction.Get, cancellationToken).ConfigureAwait(false);
         return new AlarmListAnswer(
             caller.HeaderOf(from, response.Header),
             [.. response.Alarms.Select(static alarm => new MemberAlarm(alarm.MemberID, (AlarmCause)alarm.Alarm))]);

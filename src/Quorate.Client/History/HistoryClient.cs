@@ -121,7 +121,7 @@ internal sealed class HistoryClient(Caller caller) : IHistoryClient
         request.Keys.Add(keys.Select(
             static one => new Protocol.KeyValue { Key = one.Key.Wire, Lease = one.Lease.Value }));
         var (response, from) = await AskAsync(
-            static (at, request, call) => at.ClassifyAsync(request, call), request, isHarmlessTwice: true,
+            static (at, request, call) => at.ClassifyAsync(request, call), request, isIdempotent: true,
             cancellationToken).ConfigureAwait(false);
         return ResponseOf(caller.HeaderOf(from, response.Header), response).SkippedKeys;
     }
@@ -130,7 +130,7 @@ internal sealed class HistoryClient(Caller caller) : IHistoryClient
     {
         var (response, from) = await AskAsync(
             static (at, request, call) => at.PurgeAsync(request, call),
-            new PurgeRequest { Key = keys.Key.Wire, RangeEnd = keys.End.Wire }, isHarmlessTwice: false,
+            new PurgeRequest { Key = keys.Key.Wire, RangeEnd = keys.End.Wire }, isIdempotent: false,
             cancellationToken).ConfigureAwait(false);
         return new(caller.HeaderOf(from, response.Header), response.CompactRevision) { Matched = response.Matched };
     }
@@ -264,7 +264,7 @@ internal sealed class HistoryClient(Caller caller) : IHistoryClient
     private async Task<(Answered<T> First, IAsyncEnumerable<T> Pages)> ReadAsync<T>(
         Call<ByteString, T> read, Func<T, ByteString> cursorOf, CancellationToken cancellationToken)
     {
-        var first = await AskAsync(read, ByteString.Empty, isHarmlessTwice: true, cancellationToken)
+        var first = await AskAsync(read, ByteString.Empty, isIdempotent: true, cancellationToken)
             .ConfigureAwait(false);
         return (first, PagesAsync(cancellationToken));
 
@@ -274,19 +274,19 @@ internal sealed class HistoryClient(Caller caller) : IHistoryClient
             yield return page;
             while (cursorOf(page) is { IsEmpty: false } cursor)
             {
-                (page, _) = await AskAsync(read, cursor, isHarmlessTwice: true, token).ConfigureAwait(false);
+                (page, _) = await AskAsync(read, cursor, isIdempotent: true, token).ConfigureAwait(false);
                 yield return page;
             }
         }
     }
 
     private async Task<Answered<T>> AskAsync<TPart, T>(
-        Call<TPart, T> ask, TPart part, bool isHarmlessTwice, CancellationToken cancellationToken)
+        Call<TPart, T> ask, TPart part, bool isIdempotent, CancellationToken cancellationToken)
     {
         try
         {
             return await caller.AskAsync(
-                (endpoint, part, call) => ask(endpoint.History, part, call).ResponseAsync, part, isHarmlessTwice,
+                (endpoint, part, call) => ask(endpoint.History, part, call).ResponseAsync, part, isIdempotent,
                 cancellationToken).ConfigureAwait(false);
         }
         catch (QuorateException e) when (Refine(e) is var (reason, message))

@@ -26,7 +26,7 @@ internal sealed class KvClient(Caller caller, LeaseClient leases, TransactionCli
         options?.TimeToLive is not null && kv is KvClient own
             ? own.WithLeaseAsync(
                 options,
-                (put, startedAt) => own.SendAsync(createTxn(put), isHarmlessTwice: false, startedAt, cancellationToken),
+                (put, startedAt) => own.SendAsync(createTxn(put), isIdempotent: false, startedAt, cancellationToken),
                 cancellationToken)
             : kv.TxnAsync(createTxn(options), cancellationToken);
 
@@ -37,7 +37,7 @@ internal sealed class KvClient(Caller caller, LeaseClient leases, TransactionCli
         var (response, from) = await caller.AskAsync(
             static (endpoint, request, limits) => endpoint.Kv.RangeAsync(
                 request, request.Serializable ? Caller.WithoutLeader(limits) : limits).ResponseAsync,
-            KvRequests.Of(keys, options), isHarmlessTwice: true, cancellationToken).ConfigureAwait(false);
+            KvRequests.Of(keys, options), isIdempotent: true, cancellationToken).ConfigureAwait(false);
         return KvResponses.Of(response, caller.HeaderOf(from, response.Header));
     }
 
@@ -61,7 +61,7 @@ internal sealed class KvClient(Caller caller, LeaseClient leases, TransactionCli
         {
             var (piece, _) = await caller.AskAsync(
                 static (endpoint, scan, limits) => scan.NextAsync(endpoint, limits),
-                scan, isHarmlessTwice: true, cancellationToken).ConfigureAwait(false);
+                scan, isIdempotent: true, cancellationToken).ConfigureAwait(false);
             foreach (var kv in piece)
             {
                 yield return KvResponses.Of(kv);
@@ -84,7 +84,7 @@ internal sealed class KvClient(Caller caller, LeaseClient leases, TransactionCli
             new PendingWrite<DeleteRangeRequest>(KvRequests.Of(keys, options), _ids, Stopwatch.GetTimestamp());
         var (response, from) = await caller.AskAsync(
             static (endpoint, write, limits) => endpoint.Kv.DeleteRangeAsync(write.Request, limits).ResponseAsync,
-            write, isHarmlessTwice: false, cancellationToken).ConfigureAwait(false);
+            write, isIdempotent: false, cancellationToken).ConfigureAwait(false);
         return KvResponses.Of(response, caller.HeaderOf(from, response.Header));
     }
 
@@ -92,17 +92,17 @@ internal sealed class KvClient(Caller caller, LeaseClient leases, TransactionCli
     public Task<TxnAnswer> TxnAsync(Txn txn, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(txn);
-        return TxnAsync(txn, isHarmlessTwice: false, cancellationToken);
+        return TxnAsync(txn, isIdempotent: false, cancellationToken);
     }
 
     /// <summary>
-    /// Runs a transaction. If it is idempotent (<c>isHarmlessTwice</c>), it may be resent even to a cluster that cannot
+    /// Runs a transaction. If it is idempotent (<c>isIdempotent</c>), it may be resent even to a cluster that cannot
     /// deduplicate writes by request id.
     /// </summary>
-    public Task<TxnAnswer> TxnAsync(Txn txn, bool isHarmlessTwice, CancellationToken cancellationToken) =>
+    public Task<TxnAnswer> TxnAsync(Txn txn, bool isIdempotent, CancellationToken cancellationToken) =>
         KvRequests.ChangesNothing(txn)
             ? ReadAsync(txn, cancellationToken)
-            : SendAsync(txn, isHarmlessTwice, Stopwatch.GetTimestamp(), cancellationToken);
+            : SendAsync(txn, isIdempotent, Stopwatch.GetTimestamp(), cancellationToken);
 
     /// <inheritdoc/>
     public async Task<Answer> CompactAsync(
@@ -111,7 +111,7 @@ internal sealed class KvClient(Caller caller, LeaseClient leases, TransactionCli
         var (response, from) = await caller.AskAsync(
             static (endpoint, request, limits) => endpoint.Kv.CompactAsync(request, limits).ResponseAsync,
             new CompactionRequest { Revision = revision, Physical = waitForSpace },
-            isHarmlessTwice: false, cancellationToken).ConfigureAwait(false);
+            isIdempotent: false, cancellationToken).ConfigureAwait(false);
         return new Answer(caller.HeaderOf(from, response.Header));
     }
 
@@ -120,17 +120,17 @@ internal sealed class KvClient(Caller caller, LeaseClient leases, TransactionCli
         using var write = new PendingWrite<PutRequest>(request, _ids, startedAt);
         var (response, from) = await caller.AskAsync(
             static (endpoint, write, limits) => endpoint.Kv.PutAsync(write.Request, limits).ResponseAsync,
-            write, isHarmlessTwice: false, cancellationToken).ConfigureAwait(false);
+            write, isIdempotent: false, cancellationToken).ConfigureAwait(false);
         return KvResponses.Of(response, caller.HeaderOf(from, response.Header));
     }
 
     private async Task<TxnAnswer> SendAsync(
-        Txn txn, bool isHarmlessTwice, long startedAt, CancellationToken cancellationToken)
+        Txn txn, bool isIdempotent, long startedAt, CancellationToken cancellationToken)
     {
         using var write = new PendingWrite<TxnRequest>(KvRequests.Of(txn), _ids, startedAt);
         var (response, from) = await caller.AskAsync(
             static (endpoint, write, limits) => endpoint.Kv.TxnAsync(write.Request, limits).ResponseAsync,
-            write, isHarmlessTwice, cancellationToken).ConfigureAwait(false);
+            write, isIdempotent, cancellationToken).ConfigureAwait(false);
         return KvResponses.Of(response, caller.HeaderOf(from, response.Header));
     }
 
@@ -138,7 +138,7 @@ internal sealed class KvClient(Caller caller, LeaseClient leases, TransactionCli
     {
         var (response, from) = await caller.AskAsync(
             static (endpoint, request, limits) => endpoint.Kv.TxnAsync(request, limits).ResponseAsync,
-            KvRequests.Of(txn), isHarmlessTwice: true, cancellationToken).ConfigureAwait(false);
+            KvRequests.Of(txn), isIdempotent: true, cancellationToken).ConfigureAwait(false);
         return KvResponses.Of(response, caller.HeaderOf(from, response.Header));
     }
 

@@ -46,7 +46,7 @@ internal sealed class LeaseClient(Caller caller, LeaseRenewer renewer, QuorateCl
         var request = new LeaseGrantRequest { TTL = (long)Math.Ceiling(timeToLive.TotalSeconds), ID = id.Value };
         var (response, from) = await caller.AskAsync(
             static (endpoint, request, limits) => endpoint.Lease.LeaseGrantAsync(request, limits).ResponseAsync,
-            request, isHarmlessTwice: id == LeaseId.None, cancellationToken).ConfigureAwait(false);
+            request, isIdempotent: id == LeaseId.None, cancellationToken).ConfigureAwait(false);
         return new LeaseAnswer(
             caller.HeaderOf(from, response.Header), new LeaseId(response.ID), TimeSpan.FromSeconds(response.TTL));
     }
@@ -55,7 +55,7 @@ internal sealed class LeaseClient(Caller caller, LeaseRenewer renewer, QuorateCl
     public async Task<LeaseAnswer> RenewAsync(LeaseId id, CancellationToken cancellationToken = default)
     {
         var (response, from) = await caller.AskAsync(
-            RenewOnceAsync, id, isHarmlessTwice: true, cancellationToken).ConfigureAwait(false);
+            RenewOnceAsync, id, isIdempotent: true, cancellationToken).ConfigureAwait(false);
         return response.TTL > 0
             ? new LeaseAnswer(caller.HeaderOf(from, response.Header), id, TimeSpan.FromSeconds(response.TTL))
             : throw NoLease(id, from);
@@ -63,14 +63,14 @@ internal sealed class LeaseClient(Caller caller, LeaseRenewer renewer, QuorateCl
 
     /// <inheritdoc/>
     public Task<Answer> RevokeAsync(LeaseId id, CancellationToken cancellationToken = default) =>
-        RevokeAsync(id, isHarmlessTwice: false, cancellationToken);
+        RevokeAsync(id, isIdempotent: false, cancellationToken);
 
     /// <summary>Revokes a lease, retrying after an unknown outcome. A lease that does not exist is no error.</summary>
     public async Task EnsureRevokedAsync(LeaseId id, CancellationToken cancellationToken)
     {
         try
         {
-            await RevokeAsync(id, isHarmlessTwice: true, cancellationToken).ConfigureAwait(false);
+            await RevokeAsync(id, isIdempotent: true, cancellationToken).ConfigureAwait(false);
         }
         catch (QuorateException error) when (error.Reason == QuorateErrorReason.LeaseNotFound)
         {
@@ -91,7 +91,7 @@ internal sealed class LeaseClient(Caller caller, LeaseRenewer renewer, QuorateCl
         var (response, from) = await caller.AskAsync(
             static (endpoint, request, limits) => endpoint.Lease.LeaseTimeToLiveAsync(request, limits).ResponseAsync,
             new LeaseTimeToLiveRequest { ID = id.Value, Keys = withKeys },
-            isHarmlessTwice: true, cancellationToken).ConfigureAwait(false);
+            isIdempotent: true, cancellationToken).ConfigureAwait(false);
         return response.TTL >= 0
             ? new LeaseStatusAnswer(
                 caller.HeaderOf(from, response.Header), id, TimeSpan.FromSeconds(response.TTL),
@@ -104,7 +104,7 @@ internal sealed class LeaseClient(Caller caller, LeaseRenewer renewer, QuorateCl
     {
         var (response, from) = await caller.AskAsync(
             static (endpoint, request, limits) => endpoint.Lease.LeaseLeasesAsync(request, limits).ResponseAsync,
-            new LeaseLeasesRequest(), isHarmlessTwice: true, cancellationToken).ConfigureAwait(false);
+            new LeaseLeasesRequest(), isIdempotent: true, cancellationToken).ConfigureAwait(false);
         return new LeaseListAnswer(
             caller.HeaderOf(from, response.Header), [.. response.Leases.Select(static lease => new LeaseId(lease.ID))]);
     }
@@ -126,11 +126,11 @@ internal sealed class LeaseClient(Caller caller, LeaseRenewer renewer, QuorateCl
         }
     }
 
-    private async Task<Answer> RevokeAsync(LeaseId id, bool isHarmlessTwice, CancellationToken cancellationToken)
+    private async Task<Answer> RevokeAsync(LeaseId id, bool isIdempotent, CancellationToken cancellationToken)
     {
         var (response, from) = await caller.AskAsync(
             static (endpoint, request, limits) => endpoint.Lease.LeaseRevokeAsync(request, limits).ResponseAsync,
-            new LeaseRevokeRequest { ID = id.Value }, isHarmlessTwice, cancellationToken).ConfigureAwait(false);
+            new LeaseRevokeRequest { ID = id.Value }, isIdempotent, cancellationToken).ConfigureAwait(false);
         return new Answer(caller.HeaderOf(from, response.Header));
     }
 

@@ -234,7 +234,7 @@ internal sealed class Ticket(IKvClient kv, IWatchClient watch, LockTarget target
     // Sends a transaction whose writes make its own condition false. A duplicate therefore has no effect, so it is safe
     // to retry even if the server does not deduplicate requests.
     private Task<TxnAnswer> SendAsync(Txn txn, CancellationToken cancellationToken) => kv is KvClient own
-        ? own.TxnAsync(txn, isHarmlessTwice: true, cancellationToken)
+        ? own.TxnAsync(txn, isIdempotent: true, cancellationToken)
         : kv.TxnAsync(txn, cancellationToken);
 
     private (KeyValue Own, List<KeyValue> Blockers) Inspect(GetAnswer listed, LockMode wanted)

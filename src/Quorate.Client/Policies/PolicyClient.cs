@@ -49,7 +49,7 @@ internal sealed class PolicyClient(Caller caller) : IPolicyClient
     {
         var (response, from) = await AskAsync(
             static (service, request, limits) => service.ListAsync(request, limits),
-            new ListPoliciesRequest(), isHarmlessTwice: true, cancellationToken).ConfigureAwait(false);
+            new ListPoliciesRequest(), isIdempotent: true, cancellationToken).ConfigureAwait(false);
         return new PolicyListAnswer(
             caller.HeaderOf(from, response.Header), [.. response.Prefixes.Select(Of)], [.. response.Users.Select(Of)]);
     }
@@ -95,7 +95,7 @@ internal sealed class PolicyClient(Caller caller) : IPolicyClient
     {
         var (response, from) = await AskAsync(
             static (service, request, limits) => service.SetAsync(request, limits),
-            set, isHarmlessTwice: false, cancellationToken).ConfigureAwait(false);
+            set, isIdempotent: false, cancellationToken).ConfigureAwait(false);
         return new Answer(caller.HeaderOf(from, response.Header));
     }
 
@@ -103,19 +103,19 @@ internal sealed class PolicyClient(Caller caller) : IPolicyClient
     {
         var (response, from) = await AskAsync(
             static (service, request, limits) => service.DeleteAsync(request, limits),
-            delete, isHarmlessTwice: false, cancellationToken).ConfigureAwait(false);
+            delete, isIdempotent: false, cancellationToken).ConfigureAwait(false);
         return new DeletePolicyAnswer(caller.HeaderOf(from, response.Header), response.Existed);
     }
 
     private async Task<Answered<TResponse>> AskAsync<TRequest, TResponse>(
         Func<Policies.PoliciesClient, TRequest, CallOptions, AsyncUnaryCall<TResponse>> send, TRequest request,
-        bool isHarmlessTwice, CancellationToken cancellationToken)
+        bool isIdempotent, CancellationToken cancellationToken)
     {
         try
         {
             return await caller.AskAsync(
                 (endpoint, request, limits) => send(endpoint.Policies, request, limits).ResponseAsync,
-                request, isHarmlessTwice, cancellationToken).ConfigureAwait(false);
+                request, isIdempotent, cancellationToken).ConfigureAwait(false);
         }
         catch (QuorateException error) when (error.Reason == QuorateErrorReason.Unsupported)
         {

@@ -177,7 +177,7 @@ internal sealed class TransactionCalls(Caller caller)
         PendingCommit commit, CancellationToken cancellationToken)
     {
         var (response, from) = await caller.AskAsync(
-            static (endpoint, commit, call) => commit.SendAsync(endpoint, call), commit, isHarmlessTwice: true,
+            static (endpoint, commit, call) => commit.SendAsync(endpoint, call), commit, isIdempotent: true,
             cancellationToken).ConfigureAwait(false);
         OnSeen(response.Revision);
         return (response, caller.HeaderOf(from, response.Header));
@@ -212,7 +212,7 @@ internal sealed class TransactionCalls(Caller caller)
 
     private ValueTask<Answered<T>> AskAsync<T>(
         Func<Service, CallOptions, AsyncUnaryCall<T>> ask, CancellationToken cancellationToken) => caller.AskAsync(
-        static (endpoint, ask, call) => ask(endpoint.Transactions, call).ResponseAsync, ask, isHarmlessTwice: true,
+        static (endpoint, ask, call) => ask(endpoint.Transactions, call).ResponseAsync, ask, isIdempotent: true,
         cancellationToken);
 
     private TransactionLimits Learn(Limits limits) => Limits = new TransactionLimits(
