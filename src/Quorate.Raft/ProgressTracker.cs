@@ -75,8 +75,11 @@ internal sealed class ProgressTracker
             _peers = Array.FindAll(_peers, peer => !IsGone(peer));
         }
 
-        bool IsGone(Progress peer) =>
-            peer.RemovedAt != 0 && (peer.KnownCommit >= peer.RemovedBy || tick - peer.RemovedAt >= ticksMax);
+        bool IsGone(Progress peer)
+        {
+            var isRemoved = peer.RemovedAt != 0;
+            return isRemoved && (peer.KnownCommit >= peer.RemovedBy || tick - peer.RemovedAt >= ticksMax);
+        }
     }
 
     /// <summary>Discards the progress of a member that has lost entries that it had acknowledged.</summary>

@@ -63,14 +63,23 @@ public sealed partial class RaftCore
         }
     }
 
+    // Returns the member's zero-based rank by id, and the number of voters (at least 1). Neither counts `without`.
     private (int Place, int Places) PlaceAmongVoters(NodeId member, NodeId without)
     {
         var place = 0;
         var places = 0;
         foreach (var voter in _log.Config.AllVoters())
         {
-            place += voter.CompareTo(member) < 0 && voter != without ? 1 : 0;
-            places += voter != without ? 1 : 0;
+            if (voter == without)
+            {
+                continue;
+            }
+
+            places++;
+            if (voter.CompareTo(member) < 0)
+            {
+                place++;
+            }
         }
 
         return (place, Math.Max(1, places));
@@ -200,6 +209,7 @@ public sealed partial class RaftCore
 
     private void CountVotes(RoleState.Candidate candidate)
     {
+        // The vote requests are released only once our own vote is durable. Until then, that vote must not count.
         if (!candidate.IsReleased)
         {
             return;

@@ -36,6 +36,8 @@ public sealed partial class RaftCore
             : StepOutcome.None;
     }
 
+    // Returns why an append is malformed, or null. Its entries must be consecutive, with terms that never decrease or
+    // exceed the leader's. Configs must have exactly one item for each configuration entry, in the same order.
     private static string? FindFault(Message.AppendRequest request)
     {
         if (request.Previous.Index.Value > NumberMax)
@@ -147,12 +149,21 @@ public sealed partial class RaftCore
         Invariant.Holds(first > _commit, "only what is not committed is truncated");
         Invariant.Holds(_role is RoleState.Follower, "a leader never truncates its log (thesis 3.6.1)");
         Report(new RaftFact.LogTruncated(first, _log.LastIndex));
-        var config = _log.Config;
-        _next.Noop = _next.Noop?.Index >= first ? null : _next.Noop;
+        var configBefore = _log.Config;
+        if (_next.Noop?.Index >= first)
+        {
+            _next.Noop = null;
+        }
+
         _log.TruncateFrom(first);
         _writes.TruncateFrom(first);
-        _appendedFrom = _appendedFrom >= first ? LogIndex.Zero : _appendedFrom;
-        if (!ReferenceEquals(config, _log.Config))
+        if (_appendedFrom >= first)
+        {
+            _appendedFrom = LogIndex.Zero;
+        }
+
+        // Truncating a configuration entry puts the previous configuration back in force (thesis 4.1).
+        if (!ReferenceEquals(configBefore, _log.Config))
         {
             Report(new RaftFact.ConfigInForce(_log.Configs[^1].Index, _log.Config));
         }

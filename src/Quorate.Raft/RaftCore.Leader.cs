@@ -40,7 +40,8 @@ public sealed partial class RaftCore
         if (_role is RoleState.Leader leader && leader.Peers.Find(peer) is { } progress)
         {
             progress.IsFar = isLong;
-            leader.Reads.IsFar = leader.Peers.Agreed(Measure.IsNear, own: 1) == 0;
+            var hasNearQuorum = leader.Peers.Agreed(Measure.IsNear, own: 1) != 0;
+            leader.Reads.IsFar = !hasNearQuorum;
         }
         else if (_role is RoleState.Follower follower && follower.Following == peer)
         {
@@ -143,15 +144,16 @@ public sealed partial class RaftCore
     // would do better.
     private void CheckOwnDisk(RoleState.Leader leader)
     {
-        if (!_writes.TryOldest(out var since, out var bytes)
-            || _tick - since < (ulong)(_options.ElectionTicks * (1 + (bytes / WriteBytesPerTimeout)))
-            || leader.Peers.Agreed(Measure.Match, own: 0) <= _writes.Persisted.Value)
+        var isOnlyOwnDiskStalled = IsOldestWriteOverdue()
+            && leader.Peers.Agreed(Measure.Match, own: 0) > _writes.Persisted.Value;
+        if (!isOnlyOwnDiskStalled)
         {
             leader.StallTransferStartedAt = 0;
             return;
         }
 
-        if (leader.StallTransferStartedAt == 0 && leader.Peers.MostAdvancedVoter() is { } voter)
+        var isTransferStarted = leader.StallTransferStartedAt != 0;
+        if (!isTransferStarted && leader.Peers.MostAdvancedVoter() is { } voter)
         {
             leader.StallTransferStartedAt = _tick;
             Report(new RaftFact.GaveWay(voter.Id, _writes.Acknowledged.Next));
@@ -161,6 +163,18 @@ public sealed partial class RaftCore
         {
             BecomeFollower(_hard.Term, NodeId.None, "the local disk is stalled and no other member took over");
         }
+    }
+
+    // A write may take one election timeout, and one more for each WriteBytesPerTimeout of its size.
+    private bool IsOldestWriteOverdue()
+    {
+        if (!_writes.TryOldest(out var since, out var bytes))
+        {
+            return false;
+        }
+
+        var timeoutsAllowed = 1 + (bytes / WriteBytesPerTimeout);
+        return _tick - since >= (ulong)(_options.ElectionTicks * timeoutsAllowed);
     }
 
     private void OnAppendResponse(Message.AppendResponse response)
@@ -288,16 +302,19 @@ public sealed partial class RaftCore
 
         if (peer.State == ProgressState.Probe && sent == peer.Next.Previous)
         {
+            // The peer responded to the heartbeat but not to the probe, which may be lost.
             peer.AllowProbe();
         }
         else if (peer.State == ProgressState.Replicate && peer.Inflights.Count > 0)
         {
             if (received < sent && sent > peer.Match)
             {
+                // An append was lost, so resume after the last acknowledged entry.
                 StartProbe(peer, peer.Match.Next, $"it received {received} of {sent}");
             }
             else if (received >= peer.Next.Previous)
             {
+                // Everything arrived, so the acknowledgement may be lost. An empty append asks for another.
                 peer.IsEmptyAppendDue = true;
                 peer.MovedAt = _tick;
             }

@@ -74,12 +74,16 @@ public sealed partial class RaftCore
         foreach (var voter in target.Voters)
         {
             var peer = leader.Peers.Find(voter);
-            if (!_log.Config.IsVoter(voter) && !IsCaughtUp(peer!))
+            var isPromoted = !_log.Config.IsVoter(voter);
+            if (isPromoted && !IsCaughtUp(peer!))
             {
                 return ConfigRefusal.NotCaughtUp;
             }
 
-            connected += voter == _self || IsConnected(peer!) ? 1 : 0;
+            if (voter == _self || IsConnected(peer!))
+            {
+                connected++;
+            }
         }
 
         return force || connected >= MajorityQuorum.Size(target.Voters.Length) ? null : ConfigRefusal.WouldLoseQuorum;
@@ -114,6 +118,7 @@ public sealed partial class RaftCore
     /// <summary>Takes the next step of a membership change, once the previous step is committed.</summary>
     private void AdvanceConfig(RoleState.Leader leader)
     {
+        // Wait until the newest configuration and an entry of our own term are both committed.
         if (_log.Configs[^1].Index > _commit || _commit < leader.Noop)
         {
             return;

@@ -51,17 +51,17 @@ public sealed partial class RaftCore
 
     private RefusalReason? CheckCanAppend(RoleState.Leader leader, IReadOnlyList<ProposalHeader>? proposals = null)
     {
-        if (leader.StallTransferStartedAt != 0 || leader.Transfer is not null)
+        var isTransferring = leader.StallTransferStartedAt != 0 || leader.Transfer is not null;
+        if (isTransferring)
         {
             return RefusalReason.Transferring;
         }
 
         var unpersisted = _log.BytesBetween(_writes.Persisted, _log.LastIndex);
         var unapplied = _log.BytesBetween(_applied, _log.LastIndex);
-        return IsOverLimit(unpersisted, _options.UnpersistedBytesMax, proposals)
-            || IsOverLimit(unapplied, _options.UnappliedBytesMax, proposals)
-            ? RefusalReason.Overloaded
-            : null;
+        var isOverloaded = IsOverLimit(unpersisted, _options.UnpersistedBytesMax, proposals)
+            || IsOverLimit(unapplied, _options.UnappliedBytesMax, proposals);
+        return isOverloaded ? RefusalReason.Overloaded : null;
     }
 
     // Whether the backlog of unpersisted or unapplied bytes is too large to accept these proposals.
@@ -104,6 +104,7 @@ public sealed partial class RaftCore
             return StepOutcome.None;
         }
 
+        // The first `seen` proposals may already have been appended, so they are dropped without a rejection.
         var seen = proposals.Count == 0 ? 0 : _forwards.CountSeenAndRecord(proposals);
         if (seen > 0)
         {

@@ -40,8 +40,14 @@ public sealed partial class RaftCore
         // acknowledged before the restart. No read index is safe until a later log write has made them durable.
         var isTailUnknown = StartedWith is { DurableUpTo: not null } && _writes.Acknowledged == WriteId.None;
         var commitsAsLeader = _role is RoleState.Leader leader && leader.Noop <= _writes.Persisted;
-        if (isTailUnknown || commitsAsLeader || !MayCampaign || _log.Configs[^1].Index > _commit
-            || _log.Config is not { IsJoint: false, Voters: [var only] } || only != _self)
+        if (isTailUnknown || commitsAsLeader || !MayCampaign)
+        {
+            return false;
+        }
+
+        var isCommittedSoleVoter = _log.Configs[^1].Index <= _commit
+            && _log.Config is { IsJoint: false, Voters: [var only] } && only == _self;
+        if (!isCommittedSoleVoter)
         {
             return false;
         }

@@ -50,6 +50,8 @@ public sealed partial class RaftCore
     private EntryRange EntriesToWrite()
     {
         var first = FirstToWrite;
+
+        // A held message waits for the whole log to be written, so a leader postpones entries only if none is held.
         var last = _role is RoleState.Leader leader && _held.Count == 0 ? LastToWrite(leader) : _log.LastIndex;
         var space = _options.UnpersistedBytesMax - _writes.Bytes;
         return first > last || space <= 0
@@ -87,11 +89,15 @@ public sealed partial class RaftCore
 
         // The snapshot's last entry must have been submitted to the disk, not only appended; see LogWrite.KeepSuffix.
         var keepsSuffix = install is not null && _writes.Handed >= install.Last.Index;
+
+        // `last` is where the log on disk ends after this write, even if the write has no entries.
         var before = install is null ? FirstToWrite.Previous : LogIndex.Max(_writes.Handed, install.Last.Index);
         var last = entries.IsEmpty ? LogIndex.Min(before, _log.LastIndex) : entries.Last;
         var bytes = entries.IsEmpty ? 0 : _log.BytesBetween(entries.First.Previous, entries.Last);
-        var id = _writes.HandOut(_hard, last, bytes, _tick, install is not null);
+        var id = _writes.HandOut(_hard, last, bytes, _tick, installs: install is not null);
         _next.Write = new LogWrite(id, _hard, isHardStateNew, entries, install, keepsSuffix);
+
+        // The state machine has already loaded a snapshot that was found at startup.
         _next.Install = _install is { HasTables: false } ? install : null;
         _install = null;
     }

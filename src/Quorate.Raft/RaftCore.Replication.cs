@@ -36,8 +36,10 @@ public sealed partial class RaftCore
             return true;
         }
 
-        if (leader.Transfer is { IsTimeoutNowSent: false } transfer && leader.Peers.Find(transfer.Target) is { } target
-            && target.Match >= _log.LastIndex)
+        var isTimeoutNowDue = leader.Transfer is { IsTimeoutNowSent: false } transfer
+            && leader.Peers.Find(transfer.Target) is { } target
+            && target.Match >= _log.LastIndex;
+        if (isTimeoutNowDue)
         {
             return true;
         }
@@ -107,9 +109,13 @@ public sealed partial class RaftCore
         }
 
         var waiting = Math.Min(_log.BytesBetween(peer.Next.Previous, _log.LastIndex), _options.AppendBytes);
-        return inflights.Count == 0
-            || ((peer.IsFar || waiting == _options.AppendBytes)
-                && inflights.Bytes + waiting <= _options.InflightBytesMax);
+        if (inflights.Count == 0)
+        {
+            return true;
+        }
+
+        var isWorthPipelining = peer.IsFar || waiting == _options.AppendBytes;
+        return isWorthPipelining && inflights.Bytes + waiting <= _options.InflightBytesMax;
     }
 
     private void SendAppend(Progress peer, EntryId previous)

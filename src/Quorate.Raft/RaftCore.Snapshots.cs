@@ -63,10 +63,19 @@ public sealed partial class RaftCore
 
         foreach (var peer in leader.Peers.Peers)
         {
-            var has = peer.State == ProgressState.Snapshot ? peer.PendingSnapshot.Index : peer.Match;
-            var bytes = has.Next >= _log.First ? _log.BytesBetween(has, _log.LastIndex) : long.MaxValue;
-            var isSpared = IsConnected(peer) ? has.Next >= _log.First && bytes <= bytesMax : bytes < absentBytesMax;
-            upTo = isSpared ? LogIndex.Min(upTo, has) : upTo;
+            var peerLast = peer.State == ProgressState.Snapshot ? peer.PendingSnapshot.Index : peer.Match;
+            if (peerLast.Next < _log.First)
+            {
+                // Its next entry is already trimmed, so it needs a snapshot anyway.
+                continue;
+            }
+
+            var bytesBehind = _log.BytesBetween(peerLast, _log.LastIndex);
+            var isSpared = IsConnected(peer) ? bytesBehind <= bytesMax : bytesBehind < absentBytesMax;
+            if (isSpared)
+            {
+                upTo = LogIndex.Min(upTo, peerLast);
+            }
         }
 
         return upTo;
@@ -106,7 +115,11 @@ public sealed partial class RaftCore
             RestartLogAfter(snapshot);
         }
 
-        _appendedFrom = _appendedFrom > last.Index ? _appendedFrom : LogIndex.Zero;
+        if (_appendedFrom <= last.Index)
+        {
+            _appendedFrom = LogIndex.Zero;
+        }
+
         _install = new PendingInstall(snapshot, HasTables: false);
         _snapshot = snapshot;
         _commit = last.Index;
@@ -162,10 +175,16 @@ public sealed partial class RaftCore
 
         Hear(peer);
 
+        var isOfferOpen = peer.State == ProgressState.Snapshot && !peer.IsStreaming;
+        if (!isOfferOpen)
+        {
+            return;
+        }
+
         // A peer that accepts an earlier offer gets the current snapshot. Otherwise no transfer would start while
         // snapshots are taken more often than once per round trip.
-        if (peer.State != ProgressState.Snapshot || peer.IsStreaming
-            || (response.Wanted ? response.Last.Index <= peer.Match : response.Last != peer.PendingSnapshot))
+        var isStale = response.Wanted ? response.Last.Index <= peer.Match : response.Last != peer.PendingSnapshot;
+        if (isStale)
         {
             return;
         }

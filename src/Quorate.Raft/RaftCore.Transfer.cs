@@ -94,10 +94,19 @@ public sealed partial class RaftCore
     /// </summary>
     private void AdvanceTransfer(RoleState.Leader leader)
     {
-        if (leader.Transfer is not { } transfer
-            || (transfer.IsTimeoutNowSent && !leader.IsHeartbeatDue)
-            || leader.Peers.Find(transfer.Target) is not { } peer
-            || peer.Match < _log.LastIndex)
+        if (leader.Transfer is not { } transfer)
+        {
+            return;
+        }
+
+        var isDue = !transfer.IsTimeoutNowSent || leader.IsHeartbeatDue;
+        if (!isDue)
+        {
+            return;
+        }
+
+        var hasWholeLog = leader.Peers.Find(transfer.Target) is { } peer && peer.Match >= _log.LastIndex;
+        if (!hasWholeLog)
         {
             return;
         }

@@ -80,8 +80,12 @@ public sealed partial class RaftCore
             _writes.AwaitSync(pending);
         }
 
-        _applied = _handedToApply = _commitReported = start.Applied;
+        _commitReported = start.Applied;
+        _handedToApply = start.Applied;
+        _applied = start.Applied;
         _commit = LogIndex.Max(start.Applied, LogIndex.Min(start.Commit, _log.LastIndex));
+
+        // The upper half of a read number is random, to tell our requests from those of an earlier process.
         _readNumber = random.Next() & ~(ulong)uint.MaxValue;
         _role = new RoleState.Follower(NodeId.None, options.PendingReadsMax);
         AdoptAtLeast(_log.Last.Term);
@@ -230,14 +234,17 @@ public sealed partial class RaftCore
 
     private FollowerStatus[] FollowersOf(RoleState.Leader leader)
     {
+        const int NeverHeard = -1;
         var followers = new List<FollowerStatus>(leader.Peers.Peers.Length);
         foreach (var peer in leader.Peers.Peers)
         {
-            if (peer.RemovedAt == 0)
+            var isMember = peer.RemovedAt == 0;
+            if (isMember)
             {
+                var silentTicks = peer.WasHeard ? (int)(_tick - peer.HeardAt) : NeverHeard;
+                var bytesBehind = _log.BytesBetween(peer.Match, _log.LastIndex);
                 followers.Add(new FollowerStatus(
-                    peer.Id, peer.Match, peer.Next, peer.State, peer.IsLearner,
-                    peer.WasHeard ? (int)(_tick - peer.HeardAt) : -1, _log.BytesBetween(peer.Match, _log.LastIndex)));
+                    peer.Id, peer.Match, peer.Next, peer.State, peer.IsLearner, silentTicks, bytesBehind));
             }
         }
 

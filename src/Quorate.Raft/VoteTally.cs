@@ -47,8 +47,10 @@ internal sealed class VoteTally
 
     private VoteResult Tally(ReadOnlySpan<NodeId> voters, NodeId gone)
     {
+        // A voter whose process is gone counts as a rejection, unless it has responded after all.
+        var isGoneSilent = voters.BinarySearch(gone) >= 0 && !_responses.Exists(response => response.From == gone);
         var yes = 0;
-        var no = voters.BinarySearch(gone) >= 0 && !_responses.Exists(response => response.From == gone) ? 1 : 0;
+        var no = isGoneSilent ? 1 : 0;
         foreach (var (from, granted) in _responses)
         {
             if (voters.BinarySearch(from) >= 0)

@@ -89,7 +89,10 @@ internal sealed class WritesInFlight(HardState hardState, LogIndex persisted)
             DurableHardState = write.HardState;
             Persisted = LogIndex.Max(Persisted, write.Last);
             Bytes -= write.Bytes;
-            IsInstalling &= !(write.Installs && !AnyInstalls());
+            if (write.Installs && !AnyInstalls())
+            {
+                IsInstalling = false;
+            }
         }
 
         return true;
