@@ -195,16 +195,18 @@ public sealed partial class DataDirectory
     {
         if (names.Contains(DirectoryInventory.Unfinished))
         {
+            // The creation of the directory was interrupted, so it never had an identity file.
             return null;
         }
 
-        var left = names.FirstOrDefault(name =>
+        var folderWithData = names.FirstOrDefault(name =>
             DirectoryLife.Of(name) is { } life && name != life.Peers
             && files.List(System.IO.Path.Join(path, name)).Any(entry => !WalVolumes.IsIgnored(entry)));
-        return left is null
+        return folderWithData is null
             ? null
             : new DamageException(
-                System.IO.Path.Join(path, IdentityFile.Name), 0, $"the file is missing, but {left} is not empty");
+                System.IO.Path.Join(path, IdentityFile.Name), 0,
+                $"the file is missing, but {folderWithData} is not empty");
     }
 
     private static StorageException NoIdentity(IFileSystem files, string path)

@@ -175,6 +175,8 @@ internal sealed class DirectoryInventory(IFileSystem files, string path, FactLis
         }
     }
 
+    // Returns the generation of a backed-up identity file, or null for any other name. Formatting the number again
+    // rejects other spellings of it, such as leading zeros.
     private static DirectoryLife? KeptLifeOf(string name)
     {
         foreach (var prefix in new[] { KeptPrefix, DamagedPrefix })
@@ -214,9 +216,13 @@ internal sealed class DirectoryInventory(IFileSystem files, string path, FactLis
 
         // A cluster recovery backs up the identity file and then replaces it. If the backup is of the identity that is
         // still in use, the recovery was interrupted or undone, and the backup can be removed.
-        return KeptLifeOf(name) is { } keptLife
-            ? keptLife == current
-            : DirectoryLife.Of(name) is { } life && life != current && !kept.Contains(life);
+        if (KeptLifeOf(name) is { } keptLife)
+        {
+            return keptLife == current;
+        }
+
+        // Other files are leftovers if their generation is neither in use nor kept.
+        return DirectoryLife.Of(name) is { } life && life != current && !kept.Contains(life);
     }
 
     private void Remove(string name)

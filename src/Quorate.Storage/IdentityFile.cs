@@ -64,8 +64,9 @@ internal sealed record IdentityFile(DirectoryIdentity Identity, DirectoryLife Li
     private byte[] ToCopy()
     {
         var strings = new[] { Identity.Name, Identity.Alias, Identity.Token };
-        var held = LastHeld == EntryId.Zero ? 0 : EntryIdBytes.Length;
-        var length = StringsOffset + strings.Sum(text => 2 + Encoding.UTF8.GetByteCount(text)) + held + sizeof(uint);
+        var lastHeldBytes = LastHeld == EntryId.Zero ? 0 : EntryIdBytes.Length;
+        var stringBytes = strings.Sum(text => 2 + Encoding.UTF8.GetByteCount(text));
+        var length = StringsOffset + stringBytes + lastHeldBytes + sizeof(uint);
         var bytes = new byte[length];
         Magic.CopyTo(bytes);
         BinaryPrimitives.WriteUInt32LittleEndian(bytes.AsSpan(8), Format);
@@ -80,10 +81,10 @@ internal sealed record IdentityFile(DirectoryIdentity Identity, DirectoryLife Li
             at += 2 + count;
         }
 
-        if (held > 0)
+        if (lastHeldBytes > 0)
         {
             EntryIdBytes.Write(bytes.AsSpan(at), LastHeld);
-            at += held;
+            at += lastHeldBytes;
         }
 
         BinaryPrimitives.WriteUInt32LittleEndian(bytes.AsSpan(at), Crc32C.Of(bytes.AsSpan(0, at)));
@@ -95,23 +96,24 @@ internal sealed record IdentityFile(DirectoryIdentity Identity, DirectoryLife Li
     /// <exception cref="IdentityException">The format is not supported.</exception>
     public static IdentityFile Read(string path, ReadOnlySpan<byte> bytes)
     {
-        var half = bytes[(bytes.Length / 2)..];
-        var first = FindFault(bytes);
-        var second = FindFault(half);
-        if (first is null || second is null)
+        var secondCopy = bytes[(bytes.Length / 2)..];
+        var firstFault = FindFault(bytes);
+        var secondFault = FindFault(secondCopy);
+        if (firstFault is null || secondFault is null)
         {
-            var serving = first is null ? bytes : half;
-            var version = VersionOf(serving);
-            var fault = version >= FirstWithTwoCopies ? first ?? second : null;
-            return Decode(path, serving) with { Fault = fault, Format = version };
+            var intact = firstFault is null ? bytes : secondCopy;
+            var version = VersionOf(intact);
+            var fault = version >= FirstWithTwoCopies ? firstFault ?? secondFault : null;
+            return Decode(path, intact) with { Fault = fault, Format = version };
         }
 
+        // A newer format is reported as unsupported, not as damage.
         if (bytes.StartsWith(Magic) && VersionOf(bytes) > Version)
         {
             FormatVersion.Require(VersionOf(bytes), Version, path, "directory");
         }
 
-        throw new DamageException(path, 0, first);
+        throw new DamageException(path, 0, firstFault);
     }
 
     private static uint VersionOf(ReadOnlySpan<byte> copy) =>
@@ -125,11 +127,10 @@ internal sealed record IdentityFile(DirectoryIdentity Identity, DirectoryLife Li
         }
 
         var length = BinaryPrimitives.ReadInt32LittleEndian(copy[12..]);
-        return VersionOf(copy) is >= Format1 and <= Version
+        var isIntact = VersionOf(copy) is >= Format1 and <= Version
             && length >= StringsOffset + sizeof(uint) && length <= copy.Length
-            && Crc32C.Of(copy[..(length - 4)]) == BinaryPrimitives.ReadUInt32LittleEndian(copy[(length - 4)..])
-                ? null
-                : "wrong length or checksum";
+            && Crc32C.Of(copy[..(length - 4)]) == BinaryPrimitives.ReadUInt32LittleEndian(copy[(length - 4)..]);
+        return isIntact ? null : "wrong length or checksum";
     }
 
     private static IdentityFile Decode(string path, ReadOnlySpan<byte> bytes)
@@ -144,12 +145,18 @@ internal sealed record IdentityFile(DirectoryIdentity Identity, DirectoryLife Li
             Alias = ReadString(path, ref rest),
             Token = ReadString(path, ref rest),
         };
-        return life > 0 && (rest.IsEmpty || rest.Length == EntryIdBytes.Length)
-            ? new IdentityFile(identity, new DirectoryLife(life))
-            {
-                LastHeld = rest.IsEmpty ? EntryId.Zero : EntryIdBytes.Read(rest),
-            }
-            : throw new DamageException(path, LifeOffset, "the contents are invalid");
+
+        // Only the optional LastHeld may follow the strings.
+        var isValid = life > 0 && (rest.IsEmpty || rest.Length == EntryIdBytes.Length);
+        if (!isValid)
+        {
+            throw new DamageException(path, LifeOffset, "the contents are invalid");
+        }
+
+        return new IdentityFile(identity, new DirectoryLife(life))
+        {
+            LastHeld = rest.IsEmpty ? EntryId.Zero : EntryIdBytes.Read(rest),
+        };
     }
 
     private static string ReadString(string path, ref ReadOnlySpan<byte> source)

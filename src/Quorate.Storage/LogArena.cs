@@ -173,6 +173,7 @@ public sealed class LogArena
             return current;
         }
 
+        // Reuse a free chunk if there is one. They all have the standard size, so a larger record needs a new chunk.
         if (length > _options.ChunkBytes || !_free.TryPop(out var bytes))
         {
             bytes = GC.AllocateUninitializedArray<byte>(Math.Max(length, _options.ChunkBytes), pinned: true);
@@ -218,13 +219,22 @@ public sealed class LogArena
         }
     }
 
-    private bool CanRelease(ArenaChunk chunk, long cacheBytes) =>
-        chunk != _current
-        && chunk.LastIndex <= _handed
-        && chunk.LastWrite <= _persisted
-        && chunk.LastApply <= _applied
-        && Bytes - chunk.Bytes.Length
-            >= (chunk.LastIndex <= Replicated ? Math.Min(cacheBytes, ReplicatedBytesMax) : cacheBytes);
+    private bool CanRelease(ArenaChunk chunk, long cacheBytes)
+    {
+        var isInUse = chunk == _current
+            || chunk.LastIndex > _handed
+            || chunk.LastWrite > _persisted
+            || chunk.LastApply > _applied;
+        if (isInUse)
+        {
+            return false;
+        }
+
+        // The other chunks must still fill the cache, which is smaller for entries that are already replicated.
+        var bytesLeft = Bytes - chunk.Bytes.Length;
+        var bytesToCache = chunk.LastIndex <= Replicated ? Math.Min(cacheBytes, ReplicatedBytesMax) : cacheBytes;
+        return bytesLeft >= bytesToCache;
+    }
 
     private bool TryFind(LogIndex index, out Place place)
     {

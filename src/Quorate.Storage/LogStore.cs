@@ -190,6 +190,8 @@ public sealed class LogStore
         }
     }
 
+    // Groups the entries into runs that each take one read, and pins their segments. Stops at a missing entry or at
+    // bytesMax, which the first entry may exceed.
     private List<Run> PinRuns(EntryRange range, int bytesMax)
     {
         var runs = new List<Run>();
@@ -210,7 +212,8 @@ public sealed class LogStore
                 }
 
                 var id = new EntryId(place.Term, index);
-                if (runs.Count == 0 || !runs[^1].TryExtend(id, place))
+                var joinedLastRun = runs.Count > 0 && runs[^1].TryExtend(id, place);
+                if (!joinedLastRun)
                 {
                     runs.Add(new Run(_segments.Pin(place.Segment), id, place));
                 }

@@ -65,9 +65,12 @@ internal sealed class WalPosition(IFileSystem files, string walPath, string snap
 
         var ahead = SnapshotDirectory.Open(new OverlayFileSystem(files), snapshotPath, identity).List()
             .Where(snapshot => snapshot.Last.Index > last).ToList();
-        return (ahead.Count > 1 && !hasPosition) || ahead.Exists(snapshot =>
-            snapshot.Config is { IsJoint: false, Voters: [var only], Learners: [] } && only == identity.Member)
+        var isOwn = (ahead.Count > 1 && !hasPosition) || ahead.Exists(IsSoleMemberIn);
+        return isOwn
             ? $"it ends at entry {last}, but this member's own checkpoint includes entry {ahead[0].Last.Index}"
             : null;
+
+        bool IsSoleMemberIn(SnapshotMetadata snapshot) =>
+            snapshot.Config is { IsJoint: false, Voters: [var only], Learners: [] } && only == identity.Member;
     }
 }

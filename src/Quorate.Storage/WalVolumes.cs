@@ -139,10 +139,18 @@ internal sealed class WalVolumes(IFileSystem files, string path) : IDisposable
             Lock(volume, PathOf(volume));
         }
 
-        // If the log is gone or unreadable, the volume must hold nothing else either.
-        bool HoldsLogOf(string folder, LogIdentity owner) => ReadOwners(folder).ToList() is { Count: > 0 } owners
-            ? owners.Contains(owner)
-            : List(folder).Any(IsLogFile) || List(PathOf(current)).All(name => IsIgnored(name) || name == life.Wal);
+        bool HoldsLogOf(string folder, LogIdentity owner)
+        {
+            var owners = ReadOwners(folder).ToList();
+            if (owners.Count > 0)
+            {
+                return owners.Contains(owner);
+            }
+
+            // No file names its owner. Accept an unreadable log, or a volume that holds nothing else.
+            return List(folder).Any(IsLogFile)
+                || List(PathOf(current)).All(name => IsIgnored(name) || name == life.Wal);
+        }
     }
 
     /// <summary>Deletes the WAL of an old generation if it is on a volume. Returns false for any other entry.</summary>
@@ -191,11 +199,22 @@ internal sealed class WalVolumes(IFileSystem files, string path) : IDisposable
     private bool HasNested(string name) =>
         _disk is not null && IsWal(name) && files.List(path).Any(other => FindParent(other) == name);
 
-    private string? FindParent(string name) =>
-        IsWal(name) && _disk?.ReadSymbolicLink(PathOf(name)) is { } target && Path.GetFileName(target) == name
-        && Path.GetDirectoryName(target) is { } parent && IsWal(parent)
-            ? parent
-            : null;
+    // If a WAL folder is a link into another generation's volume, as in wal-2 -> wal/wal-2, returns that volume.
+    private string? FindParent(string name)
+    {
+        if (!IsWal(name))
+        {
+            return null;
+        }
+
+        var target = _disk?.ReadSymbolicLink(PathOf(name));
+        if (target is null || Path.GetFileName(target) != name)
+        {
+            return null;
+        }
+
+        return Path.GetDirectoryName(target) is { } parent && IsWal(parent) ? parent : null;
+    }
 
     private string? TargetOf(string name) =>
         _disk?.ReadSymbolicLink(PathOf(name)) is { } target ? Normalize(Path.Combine(path, target)) : null;

@@ -130,7 +130,7 @@ public sealed class BoltReader
     private IEnumerable<ReadOnlyMemory<byte>> ReadLeaves(ReadOnlyMemory<byte> root)
     {
         var waiting = new Stack<long>();
-        var met = 0L;
+        var childrenSeen = 0L;
         for (var node = root; ; node = ReadNode(waiting.Pop()))
         {
             var head = HeadOf(node);
@@ -140,9 +140,9 @@ public sealed class BoltReader
             }
             else
             {
-                met += head.Count;
+                childrenSeen += head.Count;
                 Require(head.Kind == PageKind.Branch, $"page {head.Id} is neither a branch nor a leaf");
-                Require(met <= _meta.Pages, "its page references form a cycle");
+                Require(childrenSeen <= _meta.Pages, "its page references form a cycle");
                 for (var i = head.Count - 1; i >= 0; i--)
                 {
                     waiting.Push(ReadElement<BranchElement>(node, i).Child);

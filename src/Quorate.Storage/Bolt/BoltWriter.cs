@@ -141,6 +141,7 @@ public sealed class BoltWriter
         return bytes;
     }
 
+    // Lays out the tree of each bucket, and then the root tree, which maps bucket names to their root pages.
     private static IEnumerable<Node> LayOut(BoltBucket[] buckets)
     {
         var roots = new List<Item>();
@@ -150,7 +151,9 @@ public sealed class BoltWriter
             var root = 0L;
             foreach (var node in LayOutTree(entries.Select(static entry => new Item(entry.Key, entry.Value)), next))
             {
-                (root, next) = (node.Page, node.End);
+                // The last node of a tree is its root.
+                root = node.Page;
+                next = node.End;
                 yield return node;
             }
 

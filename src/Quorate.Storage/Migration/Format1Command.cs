@@ -52,12 +52,14 @@ internal static class Format1Command
             return;
         }
 
+        // Skip the compares. Each has the lengths of its key, range end and value at offsets 10, 14 and 18.
         long at = TxnFixedBytes;
         for (var compares = U32(txn, 0); compares > 0 && at + CompareFixedBytes <= txn.Length; compares--)
         {
             at += CompareFixedBytes + U32(txn, at + 10) + U32(txn, at + 14) + U32(txn, at + 18);
         }
 
+        // An operation is a kind byte, a length and a body. Bytes 3 to 10 of a read's body are its revision.
         while (at + OperationFixedBytes <= txn.Length && U32(txn, at + 1) <= txn.Length - at - OperationFixedBytes)
         {
             var kind = txn[(int)at];

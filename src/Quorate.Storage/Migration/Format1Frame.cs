@@ -52,10 +52,17 @@ internal readonly record struct Format1Frame
     public static Format1Frame? Read(SegmentImage image, int at, uint crcStart)
     {
         var bytes = image.Bytes[at..];
-        if (bytes.Length < HeaderBytes || !bytes.StartsWith("QRF1"u8)
-            || Crc32C.Finish(Crc32C.Append(crcStart, bytes[..ChecksumOffset])) != U32(bytes[ChecksumOffset..])
-            || U64(bytes[8..]) != image.Segment.Id || U64(bytes[16..]) != (ulong)at
-            || U32(bytes[104..]) > bytes.Length - HeaderBytes)
+        var isHeaderIntact = bytes.Length >= HeaderBytes && bytes.StartsWith("QRF1"u8)
+            && Crc32C.Finish(Crc32C.Append(crcStart, bytes[..ChecksumOffset])) == U32(bytes[ChecksumOffset..]);
+        if (!isHeaderIntact)
+        {
+            return null;
+        }
+
+        var segmentId = U64(bytes[8..]);
+        var offset = U64(bytes[16..]);
+        var recordBytes = U32(bytes[104..]);
+        if (segmentId != image.Segment.Id || offset != (ulong)at || recordBytes > bytes.Length - HeaderBytes)
         {
             return null;
         }
@@ -74,7 +81,7 @@ internal readonly record struct Format1Frame
                 HardState = new HardState(new Term(U64(bytes[56..])), new NodeId(U64(bytes[64..]))),
                 CommitHint = new LogIndex(U64(bytes[72..])),
                 Base = EntryIdBytes.Read(bytes[80..]),
-                RecordBytes = (int)U32(bytes[104..]),
+                RecordBytes = (int)recordBytes,
             },
             Records = (int)U32(bytes[100..]),
             RecordsChecksum = U32(bytes[108..]),

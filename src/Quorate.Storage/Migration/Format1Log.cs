@@ -118,6 +118,8 @@ internal sealed class Format1Log : IDisposable
             : new ChainEnd(U64(newest.AsSpan(16)), U64(newest.AsSpan(24)));
     }
 
+    // Replays the frames of all segments, and throws if the log ends before a frame that was acknowledged. `slot` is
+    // the frame that the slots file records as durable.
     private void Replay(ChainEnd slot)
     {
         var path = _segments[0].File.Path;
@@ -153,7 +155,10 @@ internal sealed class Format1Log : IDisposable
                 throw Missing($"batch {proof.Number} is at {segment.File.Path}:{proof.Offset}");
             }
 
-            torn ??= remains < 0 ? null : new StorageFact.WalTailCut(segment.File.Path, remains, _end.Number + 1);
+            if (remains >= 0)
+            {
+                torn ??= new StorageFact.WalTailCut(segment.File.Path, remains, _end.Number + 1);
+            }
         }
 
         if (slot.Number > _end.Number)
@@ -178,10 +183,15 @@ internal sealed class Format1Log : IDisposable
     {
         for (var at = start; at < image.Bytes.Length; at += Block)
         {
+            if (Format1Frame.Read(image, at, _crcStart) is not { } frame
+                || frame.Start != start || !frame.IsIntact(image))
+            {
+                continue;
+            }
+
             // Older segments may have been trimmed, so the first frame of the oldest segment may have any number.
-            if (Format1Frame.Read(image, at, _crcStart) is { } frame && frame.Start == start && frame.IsIntact(image)
-                && ((_end.Number == 0 && image.Segment == _segments[0])
-                    || (frame.Number == _end.Number + 1 && frame.PreviousHash == _end.Hash)))
+            var beginsLog = _end.Number == 0 && image.Segment == _segments[0];
+            if (beginsLog || (frame.Number == _end.Number + 1 && frame.PreviousHash == _end.Hash))
             {
                 return frame;
             }
@@ -209,7 +219,10 @@ internal sealed class Format1Log : IDisposable
                 return (frame, -1);
             }
 
-            remains = remains < 0 ? at : remains;
+            if (remains < 0)
+            {
+                remains = at;
+            }
         }
 
         // Nonzero bytes after the last frame reveal a torn write even if its header is lost. This check does not work

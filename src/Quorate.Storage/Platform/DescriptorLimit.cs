@@ -20,7 +20,10 @@ internal static partial class DescriptorLimit
         if (TryGet(out var limits))
         {
             var wanted = OperatingSystem.IsMacOS() ? Math.Min(limits.Hard, MacMax) : limits.Hard;
-            _ = wanted > limits.Soft ? SetLimit(Resource, limits with { Soft = wanted }) : 0;
+            if (wanted > limits.Soft)
+            {
+                _ = SetLimit(Resource, limits with { Soft = wanted });
+            }
         }
     }
 

@@ -145,8 +145,14 @@ internal sealed partial class DirectWriter(SafeFileHandle file) : IDisposable
 
         // Reopen through the descriptor, because the name may refer to another file by now.
         var descriptor = Open($"/proc/self/fd/{file.DangerousGetHandle()}", access | CloseOnExec | flag);
-        reason = descriptor < 0 ? $"opening it with O_DIRECT failed: {Marshal.GetLastPInvokeErrorMessage()}" : null;
-        return descriptor < 0 ? null : new SafeFileHandle(descriptor, ownsHandle: true);
+        if (descriptor < 0)
+        {
+            reason = $"opening it with O_DIRECT failed: {Marshal.GetLastPInvokeErrorMessage()}";
+            return null;
+        }
+
+        reason = null;
+        return new SafeFileHandle(descriptor, ownsHandle: true);
     }
 
     [LibraryImport("libc", EntryPoint = "open", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]

@@ -42,7 +42,9 @@ internal sealed partial class FileLock : IDisposable
             return null;
         }
 
-        if (OperatingSystem.IsWindows() || Flock(file, Exclusive | NonBlocking) == 0)
+        // On Windows, FileShare.None is the lock.
+        var isLocked = OperatingSystem.IsWindows() || Flock(file, Exclusive | NonBlocking) == 0;
+        if (isLocked)
         {
             return new FileLock(path, file);
         }

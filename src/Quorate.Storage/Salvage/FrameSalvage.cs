@@ -48,15 +48,25 @@ internal sealed class FrameSalvage(SalvageSource source, IFile file, ulong id)
         var segment = new WalSegment(id, file, _bytes.Length, new SegmentForm(FrameHeader.BlockMin, Recycled: true));
         for (var at = segment.Block; at + segment.Block <= _bytes.Length; at += segment.Block)
         {
-            if (FrameHeader.TryRead(_bytes, at, segment, _crcStart, out var header)
-                || (TryCorrectHeader(at) && FrameHeader.TryRead(_bytes, at, segment, _crcStart, out header)))
+            var hasHeader = FrameHeader.TryRead(_bytes, at, segment, _crcStart, out var header);
+            if (!hasHeader && TryCorrectHeader(at))
             {
-                var frame = ReadRecords(header);
-                yield return frame;
+                hasHeader = FrameHeader.TryRead(_bytes, at, segment, _crcStart, out header);
+            }
 
-                // Skip to the end of an intact frame. A damaged frame may be a torn write that newer frames have partly
-                // overwritten, so search its blocks for more headers.
-                at += frame.DamagedAt is null ? header.Size - segment.Block : 0;
+            if (!hasHeader)
+            {
+                continue;
+            }
+
+            var frame = ReadRecords(header);
+            yield return frame;
+
+            // Skip to the end of an intact frame. A damaged frame may be a torn write that newer frames have partly
+            // overwritten, so search its blocks for more headers.
+            if (frame.DamagedAt is null)
+            {
+                at += header.Size - segment.Block;
             }
         }
     }
@@ -89,6 +99,7 @@ internal sealed class FrameSalvage(SalvageSource source, IFile file, ulong id)
                 continue;
             }
 
+            // The record is damaged. Find its end, try to correct it in place, and read it again.
             var next = FindNext(header, at, end);
             if (Correct(at, next, Crc32C.Start) is { } correction && Read(header, at, next) is { } corrected)
             {
@@ -133,12 +144,15 @@ internal sealed class FrameSalvage(SalvageSource source, IFile file, ulong id)
     private SalvagedRecord? Read(FrameHeader header, int at, int end)
     {
         var bytes = _bytes.AsSpan(at..end);
-        if (bytes is not [0, 0, 0, 0, not 0, 0, 0, 0, ..]
-            || !EntryRecord.TryReadKind(bytes, out _, out var entry, out var payload))
+
+        // A record begins with group 0 and a nonzero kind, four bytes each. Testing that first saves most checksums.
+        var looksLikeRecord = bytes is [0, 0, 0, 0, not 0, 0, 0, 0, ..];
+        if (!looksLikeRecord || !EntryRecord.TryReadKind(bytes, out _, out var entry, out var payload))
         {
             return null;
         }
 
+        // An install marker is always the frame's first record. The entries follow the frame's base index.
         var distance = entry.Id.Index - header.Parts.Span[0].Base.Index;
         var belongs = (byte)entry.Kind == InstallMarker.Kind
             ? at == header.Offset + header.Bytes

@@ -82,19 +82,27 @@ internal sealed class SalvageFiles(IFileSystem files)
     public byte[] Read(IFile file, long offset, int length)
     {
         var bytes = new byte[length];
-        if (TryRead(file, offset, bytes) is null)
+        var wholeReadError = TryRead(file, offset, bytes);
+        if (wholeReadError is null)
         {
             return bytes;
         }
 
+        // Retry page by page, so that only the unreadable pages are lost.
         for (int at = 0, count; at < length; at += count)
         {
             var page = (offset + at) / PageBytes;
             count = (int)Math.Min(length - at, ((page + 1) * PageBytes) - offset - at);
-            if (!IsUnreadable(file.Path, offset + at) && TryRead(file, offset + at, bytes.AsSpan(at, count)) is { } why)
+            if (IsUnreadable(file.Path, offset + at))
+            {
+                continue;
+            }
+
+            var pageError = TryRead(file, offset + at, bytes.AsSpan(at, count));
+            if (pageError is not null)
             {
                 _unreadable.Add((file.Path, page));
-                Report(file.Path, page * PageBytes, $"the page cannot be read ({why})");
+                Report(file.Path, page * PageBytes, $"the page cannot be read ({pageError})");
             }
         }
 

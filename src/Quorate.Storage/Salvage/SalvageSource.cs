@@ -44,14 +44,8 @@ internal sealed record SalvageSource(
             return Open(MigrateInMemory(disk, path), path);
         }
 
-        var life = generation is { } number
-            ? new DirectoryLife(number)
-            : current?.Life ?? names.Select(DirectoryLife.Of).OfType<DirectoryLife>().Except(kept)
-                .DefaultIfEmpty(DirectoryLife.First).MinBy(static one => one.Number);
-        var content = current?.Life == life ? current : names
-            .Where(name => name == DirectoryInventory.KeptNameOf(life)
-                || name == DirectoryInventory.DamagedNameOf(life))
-            .Select(name => ReadIdentity(files, Path.Join(path, name))).FirstOrDefault();
+        var life = generation is { } number ? new DirectoryLife(number) : current?.Life ?? GuessLifeInUse(names, kept);
+        var content = current?.Life == life ? current : ReadBackedUpIdentity();
         var identity = content?.Identity.Log ?? InferIdentity(files, Path.Join(path, life.Wal))
             ?? throw new IdentityException(path, generation is null
                 ? $"{path} is not a data directory: it has no valid identity file and no WAL."
@@ -67,6 +61,17 @@ internal sealed record SalvageSource(
             NodeName = content?.Identity is { Alias: { Length: > 0 } alias } ? alias : content?.Identity.Name,
             Retained = [.. kept.Where(other => other != life).Select(static other => other.Number)],
         };
+
+        IdentityFile? ReadBackedUpIdentity() => names
+            .Where(name => name == DirectoryInventory.KeptNameOf(life)
+                || name == DirectoryInventory.DamagedNameOf(life))
+            .Select(name => ReadIdentity(files, Path.Join(path, name)))
+            .FirstOrDefault();
+
+        // Without an identity file, assume the oldest generation that is not kept as a backup.
+        static DirectoryLife GuessLifeInUse(IEnumerable<string> entries, IEnumerable<DirectoryLife> backups) => entries
+            .Select(DirectoryLife.Of).OfType<DirectoryLife>().Except(backups)
+            .DefaultIfEmpty(DirectoryLife.First).MinBy(static one => one.Number);
     }
 
     private static OverlayFileSystem MigrateInMemory(IFileSystem disk, string path)

@@ -30,22 +30,28 @@ internal sealed class WalSalvage
         var slot = ReadSlot();
         var frames = ReadFrames();
         CheckAsAtStartup();
-        if (frames is [.., var last] && last.Header.Number > slot?.Number && !IsCutOff(last) && IsTorn(last))
+
+        // A frame that the slots file records as durable cannot be a torn write.
+        var endsInTornWrite = frames is [.., var last] && last.Header.Number > slot?.Number
+            && !IsCutOff(last) && IsTorn(last);
+        if (endsInTornWrite)
         {
             HasTornTail = true;
             frames.RemoveAt(frames.Count - 1);
         }
 
         frames.ForEach(Replay);
+
+        // If the slots file records a last frame that is now damaged or missing, it still shows where the log ended.
         if (slot is { Groups: [var group, ..], Number: var durable } && durable > _lastComplete
             && (frames.Count == 0 || durable >= frames[^1].Header.Number))
         {
             ContinueAfter(group.Last, followsDamage: true);
         }
 
-        IsEndUnknown = frames.Count == 0 || source.LastHeld > Last || _isOutdated
-            || frames[^1].Header.Number < _savedFrame
-            || (AtStartup is null && MayContinue(frames[^1], slot?.Number));
+        var isEndMissing = frames.Count == 0 || source.LastHeld > Last || _isOutdated
+            || frames[^1].Header.Number < _savedFrame;
+        IsEndUnknown = isEndMissing || (AtStartup is null && MayContinue(frames[^1], slot?.Number));
     }
 
     /// <summary>The log that startup would recover; null if startup would reject the WAL.</summary>
@@ -106,11 +112,15 @@ internal sealed class WalSalvage
         {
             using var file = Files.Open(Path.Join(_source.WalPath, WalSegment.NameOf(id)));
             var segment = file is null ? null : new FrameSalvage(_source, file, id);
-            _segments.Add((id, segment is { IsTruncated: false } ? null : file?.Length ?? 0));
+            long? truncatedAt = segment is { IsTruncated: false } ? null : file?.Length ?? 0;
+            _segments.Add((id, truncatedAt));
             foreach (var frame in segment?.ReadFrames() ?? [])
             {
-                if (!frames.TryGetValue(frame.Header.Number, out var other) || frame.IsReliable
-                    || (frame.DamagedAt is null && !other.IsReliable))
+                // Of several frames with one number, prefer a reliable one, and then one that has all its records.
+                var isBestSoFar = !frames.TryGetValue(frame.Header.Number, out var other)
+                    || frame.IsReliable
+                    || (frame.DamagedAt is null && !other.IsReliable);
+                if (isBestSoFar)
                 {
                     frames[frame.Header.Number] = frame;
                 }
@@ -199,6 +209,8 @@ internal sealed class WalSalvage
         {
             var lost = header.Records - frame.Records.Count;
             Files.Report(frame.Path, offset, $"batch {header.Number} has lost {lost} of its {header.Records} records");
+
+            // The header still shows how many entries the frame had.
             Last = new EntryId(part.HardState.Term, part.Base.Index + (header.Records - markers));
         }
         else
@@ -212,9 +224,15 @@ internal sealed class WalSalvage
     // as `previous`: a leader never overwrites its own entries.
     private void ContinueAfter(EntryId previous, bool followsDamage)
     {
-        while (_entries is [.., var last] && (last.Id.Index > previous.Index
-            || (followsDamage && last.Id.Term != previous.Term && last.Id.Index > _committed)))
+        while (_entries is [.., var last])
         {
+            var isReplaced = last.Id.Index > previous.Index;
+            var mayBeOverwritten = followsDamage && last.Id.Term != previous.Term && last.Id.Index > _committed;
+            if (!isReplaced && !mayBeOverwritten)
+            {
+                break;
+            }
+
             _entries.RemoveAt(_entries.Count - 1);
         }
 
@@ -245,9 +263,25 @@ internal sealed class WalSalvage
         var number = last.Header.Number;
         var next = last.Header.Offset + FrameHeader.SizeOf(1, last.Header.RecordBytes, FrameHeader.BlockMax);
         var following = _segments.Find(one => one.Id > id);
-        return TruncatedAt(last) < next + last.Header.Bytes
-            || (!(durable > number) && Files.IsUnreadable(last.Path, next))
-            || (durable != number && following.TruncatedAt is not null)
-            || (!(durable <= number) && following.Id > id + 1);
+        var isNextHeaderCutOff = TruncatedAt(last) < next + last.Header.Bytes;
+        if (isNextHeaderCutOff)
+        {
+            return true;
+        }
+
+        var isLossHandled = durable > number;
+        if (!isLossHandled && Files.IsUnreadable(last.Path, next))
+        {
+            return true;
+        }
+
+        var wentIdle = durable == number;
+        if (!wentIdle && following.TruncatedAt is not null)
+        {
+            return true;
+        }
+
+        var isSegmentMissing = following.Id > id + 1;
+        return isSegmentMissing && (durable is null || durable > number);
     }
 }

@@ -170,7 +170,7 @@ public sealed class SnapshotDirectory
         lock (_gate)
         {
             Forget(last);
-            Note(SnapshotFormat.NameOf(last), fault);
+            RecordFault(SnapshotFormat.NameOf(last), fault);
         }
 
         SetDamagedAside();
@@ -316,9 +316,11 @@ public sealed class SnapshotDirectory
         }
         else if (SnapshotFormat.LastOf(name) is not { } last)
         {
-            if (!DamagedFiles.IsDamagedName(name) && SnapshotFormat.SegmentIdOf(name) is null
-                && name is not (ScrubProgress.FileName or ErasedPurges.FileName or WalPosition.FileName
-                    or DataDirectory.ConflictMarker))
+            var isKnown = DamagedFiles.IsDamagedName(name)
+                || SnapshotFormat.SegmentIdOf(name) is not null
+                || name is ScrubProgress.FileName or ErasedPurges.FileName or WalPosition.FileName
+                    or DataDirectory.ConflictMarker;
+            if (!isKnown)
             {
                 _facts.Add(new StorageFact.UnknownFile(path));
             }
@@ -340,7 +342,7 @@ public sealed class SnapshotDirectory
         }
         else
         {
-            Note(name, new DamageException(PathOf(name), 0,
+            RecordFault(name, new DamageException(PathOf(name), 0,
             $"it ends at {metadata.Last}, which does not match its file name"));
         }
     }
@@ -361,7 +363,7 @@ public sealed class SnapshotDirectory
         catch (DamageException fault)
         {
             reader.Dispose();
-            Note(name, fault);
+            RecordFault(name, fault);
             return null;
         }
     }
@@ -374,7 +376,7 @@ public sealed class SnapshotDirectory
         }
         catch (DamageException fault)
         {
-            Note(name, fault);
+            RecordFault(name, fault);
             return null;
         }
         catch (IdentityException fault)
@@ -398,7 +400,7 @@ public sealed class SnapshotDirectory
         }
     }
 
-    private void Note(string name, StorageException fault)
+    private void RecordFault(string name, StorageException fault)
     {
         var damage = fault as DamageException;
         var file = Path.GetFileName(fault.Path);
@@ -410,10 +412,16 @@ public sealed class SnapshotDirectory
 
         lock (_gate)
         {
-            var stays = damage is not { MayPass: false };
-            _damaged.Add((name, what, stays));
-            Unreadable ??= damage is { MayPass: true } ? damage : null;
-            if (stays)
+            // Only a file with proven damage is set aside. A read error may be transient.
+            var isReadError = damage is { MayPass: true };
+            var staysInPlace = damage is null || isReadError;
+            _damaged.Add((name, what, staysInPlace));
+            if (isReadError)
+            {
+                Unreadable ??= damage;
+            }
+
+            if (staysInPlace)
             {
                 _unreadable.Add((SnapshotFormat.LastOf(name)!.Value.Index, FindSegmentIdMax()));
             }

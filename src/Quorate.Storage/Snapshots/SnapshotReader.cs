@@ -100,6 +100,8 @@ public sealed class SnapshotReader : IDisposable
         var length = (int)Math.Min(SnapshotFormat.BlockContent, ContentLength - start);
         var block = _block.AsSpan(0, length + SnapshotFormat.BlockOverhead);
         var at = _headerLength + start + (number * SnapshotFormat.BlockOverhead);
+
+        // The read overwrites the buffer, so no block counts as loaded if it fails.
         _loaded = -1;
         DamageCheck.Read(_file, at, block);
         if (!SnapshotFormat.IsWhole(block, (ulong)number, _crcStart, out var checksum))
@@ -109,6 +111,8 @@ public sealed class SnapshotReader : IDisposable
 
         _loaded = number;
         _loadedLength = length;
+
+        // The running checksum covers the blocks in order, so only the next unverified block extends it.
         if (number == _verified)
         {
             _verifiedChecksum = Crc32C.Append(_verifiedChecksum, checksum);

@@ -93,6 +93,7 @@ internal sealed class EntryTable
             return $"the frame continues after {frameBase}, which is not in the log; the log ends at {Last}";
         }
 
+        // Drop the entries after the base, which the frame replaces.
         Count = (int)(frameBase.Index - Before.Index);
         return null;
     }
@@ -134,7 +135,8 @@ internal sealed class EntryTable
     private void Install(InstallMarker marker)
     {
         var last = marker.Metadata.Last;
-        if (!marker.KeepSuffix || !TryGetTerm(last.Index, out var term) || term != last.Term)
+        var keepsSuffix = marker.KeepSuffix && TryGetTerm(last.Index, out var term) && term == last.Term;
+        if (!keepsSuffix)
         {
             Restart(last);
             return;

@@ -224,18 +224,19 @@ internal readonly record struct FrameHeader
         && Start >= Block
         && Size <= segmentLength - Offset;
 
+    // Whether the parts are in ascending order of group, and their records fit in `space` bytes.
     private bool HasValidParts(long space)
     {
-        var last = -1L;
+        var previousGroup = -1L;
         foreach (ref readonly var part in Parts.Span)
         {
             space -= part.RecordBytes;
-            if (part.Group.Value <= last || part.RecordBytes < 0 || space < 0)
+            if (part.Group.Value <= previousGroup || part.RecordBytes < 0 || space < 0)
             {
                 return false;
             }
 
-            last = part.Group.Value;
+            previousGroup = part.Group.Value;
         }
 
         return true;

@@ -96,7 +96,13 @@ public sealed class GroupLog
         var snapshot = marker?.Metadata.Last;
         if (batch is not { Count: > 0 })
         {
-            return marker is null || (marker.KeepSuffix && Holds(marker.Metadata.Last)) ? mark : marker.Metadata.Last;
+            if (marker is null)
+            {
+                return mark;
+            }
+
+            var keepsLogEnd = marker.KeepSuffix && Holds(marker.Metadata.Last);
+            return keepsLogEnd ? mark : marker.Metadata.Last;
         }
 
         var index = batch.Headers[0].Id.Index.Previous;

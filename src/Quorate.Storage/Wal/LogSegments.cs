@@ -136,14 +136,17 @@ internal sealed class LogSegments(List<WalSegment> segments, FactList facts)
     {
         lock (Gate)
         {
-            spares = IsErasing || segments.Exists(static segment => !segment.IsReusable) ? 0 : spares;
-            if (segments.Count <= spares || segments[spares].Id >= OldestNeeded())
+            var keepsNoSpares = IsErasing || segments.Exists(static segment => !segment.IsReusable);
+            var sparesKept = keepsNoSpares ? 0 : spares;
+            var hasSurplus = segments.Count > sparesKept && segments[sparesKept].Id < OldestNeeded();
+            if (!hasSurplus)
             {
                 return null;
             }
 
             var oldest = segments[0];
-            if (oldest.Pins > 0 || (length > 0 && (oldest.Length != length || !oldest.IsReusable)))
+            var isForReuse = length > 0;
+            if (oldest.Pins > 0 || (isForReuse && (oldest.Length != length || !oldest.IsReusable)))
             {
                 return null;
             }

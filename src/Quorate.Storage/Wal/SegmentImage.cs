@@ -43,6 +43,7 @@ internal sealed class SegmentImage(WalSegment segment, byte[] bytes, uint crcSta
             return true;
         }
 
+        // The first copy is unusable, so its size is unknown. Try every later block for the second copy.
         for (var place = at + Segment.Block; place < bytes.Length; place += Segment.Block)
         {
             if (TryReadWhole(place, out header) && header.Start == at && end.IsContinuedBy(header))
@@ -77,7 +78,8 @@ internal sealed class SegmentImage(WalSegment segment, byte[] bytes, uint crcSta
     /// </summary>
     public TailFinding SearchTail(int from, ChainEnd end)
     {
-        var torn = -1;
+        const int NotFound = -1;
+        var torn = NotFound;
         for (var place = from; place < bytes.Length; place += Segment.Block)
         {
             if (!FrameHeader.TryRead(bytes, place, Segment, crcStart, out var header) || header.Number <= end.Number)
@@ -90,10 +92,13 @@ internal sealed class SegmentImage(WalSegment segment, byte[] bytes, uint crcSta
                 return new TailFinding(place, header.Number, torn);
             }
 
-            torn = torn < 0 ? place : torn;
+            if (torn == NotFound)
+            {
+                torn = place;
+            }
         }
 
-        return new TailFinding(-1, 0, torn >= 0 ? torn : FirstRemains(from, end));
+        return new TailFinding(Proof: NotFound, ProofNumber: 0, torn == NotFound ? FirstRemains(from, end) : torn);
     }
 
     /// <summary>

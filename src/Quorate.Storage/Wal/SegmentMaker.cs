@@ -156,6 +156,7 @@ internal sealed class SegmentMaker : IDisposable
         }
     }
 
+    // Does the most urgent step of creating or removing a segment. Returns false if there is none.
     private bool TryStep()
     {
         if (_deleting is not null)
@@ -182,14 +183,22 @@ internal sealed class SegmentMaker : IDisposable
             return true;
         }
 
+        // While growth is limited, unneeded segments are deleted instead of being kept for reuse.
         var spares = GrowthBytesMax is null ? _options.SpareSegmentsMax : 0;
-        if (_segments.DetachOldest(spares, length: 0) is not { } surplus)
+        var surplus = _segments.DetachOldest(spares, length: 0);
+        if (surplus is not null)
         {
-            return bytes > 0 && IsAwaited() ? throw new DiskFullException(_directory, inner: null) : false;
+            Remove(surplus);
+            return true;
         }
 
-        Remove(surplus);
-        return true;
+        if (bytes > 0 && IsAwaited())
+        {
+            // The writer needs a segment, but none may be created and there is nothing left to delete.
+            throw new DiskFullException(_directory, inner: null);
+        }
+
+        return false;
     }
 
     // The number of segments to keep prepared. The caller holds _gate.
@@ -213,8 +222,9 @@ internal sealed class SegmentMaker : IDisposable
         lock (_gate)
         {
             var ahead = CountWantedAhead();
-            if (_prepared.TryPeek(out var next)
-                && (!CanHold(next, _waitingBytes) || (ShedsPrepared && _prepared.Count > ahead)))
+            var isNextUnfit = _prepared.TryPeek(out var next)
+                && (!CanHold(next, _waitingBytes) || (ShedsPrepared && _prepared.Count > ahead));
+            if (isNextUnfit)
             {
                 // The caller will delete this WAL segment. The writer must never skip a segment that still exists, so
                 // block it from taking the next one until the deletion is durable.
@@ -257,7 +267,8 @@ internal sealed class SegmentMaker : IDisposable
         // If a checkpoint recently asked to hard-link a WAL file, create this segment in a form that allows it. Such
         // segments are not zero-filled first, which makes small writes slower to sync. So each request applies only to
         // the next SegmentsAhead + 2 segments.
-        if (_nextId <= LinkWantedAt + (uint)_options.SegmentsAhead + 2 && GrowthBytesMax is null && TryAllocate(bytes))
+        var wantsLinkable = _nextId <= LinkWantedAt + (uint)_options.SegmentsAhead + 2 && GrowthBytesMax is null;
+        if (wantsLinkable && TryAllocate(bytes))
         {
             var id = _nextId;
             Finish(_files.Open(TempPath, writable: true), bytes, recycled: false, isLinkable: true);

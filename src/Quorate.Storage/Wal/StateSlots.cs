@@ -84,15 +84,15 @@ internal sealed class StateSlots : IDisposable
         var path = Path.Join(directory, Name);
         var blocks = ReadBlocks(files, path);
         var crcStart = identity.CrcStart();
-        var first = TryDecode(blocks, block: 0, crcStart, out var firstSequence, out var firstState);
-        var second = TryDecode(blocks, block: 1, crcStart, out var secondSequence, out var secondState);
-        if (!first && !second)
+        var isFirstValid = TryDecode(blocks, block: 0, crcStart, out var firstSequence, out var firstState);
+        var isSecondValid = TryDecode(blocks, block: 1, crcStart, out var secondSequence, out var secondState);
+        if (!isFirstValid && !isSecondValid)
         {
             throw new DamageException(path, 0, "neither of the two slots is valid");
         }
 
         // Use the newest valid slot. A crash leaves at least one valid, because the two are never written together.
-        var firstIsNewer = first && (!second || firstSequence > secondSequence);
+        var firstIsNewer = isFirstValid && (!isSecondValid || firstSequence > secondSequence);
         var sequence = firstIsNewer ? firstSequence : secondSequence;
 
         // If both slots are valid, overwrite the newer one next: it may never have been synced, so the older one may be
@@ -100,11 +100,11 @@ internal sealed class StateSlots : IDisposable
         return new StateSlots(
             files.Open(path, writable: true),
             crcStart,
-            first && second ? sequence + 1 : sequence,
+            isFirstValid && isSecondValid ? sequence + 1 : sequence,
             firstIsNewer ? firstState : secondState)
         {
-            AreWhole = first && second,
-            IsOneBad = IsBad(blocks, block: 0, first) || IsBad(blocks, block: 1, second),
+            AreWhole = isFirstValid && isSecondValid,
+            IsOneBad = IsBad(blocks, block: 0, isFirstValid) || IsBad(blocks, block: 1, isSecondValid),
         };
     }
 

@@ -385,15 +385,19 @@ public sealed class Wal : IDisposable
         write = null;
         if (_postponed is not null || BeforeFirstFrame is not null)
         {
+            // PumpBackground has work to finish before the first frame. A seal alone does not ask for that work.
             _isFirstFrameWaiting |= !isSeal;
             return false;
         }
 
         PlanParts(batches, everyGroup: isSeal || _position == _segment.FirstFrame);
         var doubled = _parts.Exists(static part => part.ChangesHardState);
-        if (2L * FrameHeader.SizeOf(_parts.Count, _builder.RecordBytes, _segment.Block) > _segment.Length - _position
-            || LeavesSegmentEarly)
+
+        // Every frame needs space for two copies, because recovery duplicates the last one.
+        var bytesNeeded = 2L * FrameHeader.SizeOf(_parts.Count, _builder.RecordBytes, _segment.Block);
+        if (bytesNeeded > _segment.Length - _position || LeavesSegmentEarly)
         {
+            // The frame now begins a segment, so it must have the state of every group.
             PlanParts(batches, everyGroup: true);
             if (!TryNextSegment(checked(FrameHeader.BytesOf(_parts.Count) + _builder.RecordBytes)))
             {

@@ -41,6 +41,7 @@ internal sealed partial class WalRecovery
         }
         catch (DamageException damage) when (damage.MayPass)
         {
+            // The block before `end` had an I/O error. Remember the error that lies furthest into the log.
             Array.Clear(bytes, 0, end);
             if ((segment, end).CompareTo(_unreadableEnd) > 0)
             {
@@ -69,10 +70,15 @@ internal sealed partial class WalRecovery
             var mayBeCovered = Covered > LogIndex.Zero || frame.Parts.Span[0].Base == EntryId.Zero;
             if (frame.Number > _end.Number + 1 && mayBeCovered)
             {
+                // Frames are missing. Restart the replay here; RequireSkippedIsCovered checks later that this is safe.
                 var mayBeStale = beginsSegment && tail.Number == frame.Number && _readError is null;
                 _skipped.Add(new StorageFact.WalPrefixSkipped(MissingFrame(tail.Proof), mayBeStale));
-                (_replay, _end, _start, _slotConflict) = (new WalReplay(), default, (i, frame.Start), null);
-                _segments[..(beginsSegment ? i : i + 1)].ForEach(static segment => segment.IsRetired = true);
+                _replay = new WalReplay();
+                _end = default;
+                _start = (i, frame.Start);
+                _slotConflict = null;
+                var retiredCount = beginsSegment ? i : i + 1;
+                _segments[..retiredCount].ForEach(static segment => segment.IsRetired = true);
             }
             else if (!beginsSegment || frame.Number != _end.Number + 1 || frame.PreviousHash != _end.Hash)
             {
@@ -85,7 +91,8 @@ internal sealed partial class WalRecovery
                 MakeCurrent(image);
             }
 
-            (_current, _position) = (i, frame.Start);
+            _current = i;
+            _position = frame.Start;
             return true;
         }
 
@@ -95,6 +102,7 @@ internal sealed partial class WalRecovery
     // A read error takes precedence over the damage that it seems to cause, because it may be transient.
     private void RequireSkippedIsCovered(SlotState slot)
     {
+        // Fail if a block is unreadable after the start of the replay, or if no checkpoint covers the skipped frames.
         if (_unreadableEnd.CompareTo(_start) > 0 || (_skipped.Count > 0 && !IsCovered(slot)))
         {
             throw _readError ?? _skipped[^1].Damage;

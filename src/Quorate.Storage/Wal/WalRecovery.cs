@@ -270,8 +270,13 @@ internal sealed partial class WalRecovery(IFileSystem files, string directory, L
         // Continue in the next WAL segment. If no frame has been read yet, accept only frame 1, which may have been too
         // large for the first segment. A higher number would mean that the first segment has lost its frames.
         var next = Load(_current + 1);
-        if (!next.TryContinue(next.Segment.FirstFrame, _end, out found)
-            || (_end.Number == 0 && found.Header.Number != 1))
+        if (!next.TryContinue(next.Segment.FirstFrame, _end, out found))
+        {
+            return false;
+        }
+
+        var hasNoFrameYet = _end.Number == 0;
+        if (hasNoFrameYet && found.Header.Number != 1)
         {
             return false;
         }
@@ -399,12 +404,13 @@ internal sealed partial class WalRecovery(IFileSystem files, string directory, L
         PlanRewrite(writes, image, frame);
         var groups = _replay.Groups.Select(static group => group.State);
         writes.Add(slots.Next(new SlotState(_end.Number, _end.Hash, [.. groups])));
-        if (writes.TryRun() is not { } full)
+        var diskFull = writes.TryRun();
+        if (diskFull is null)
         {
             return null;
         }
 
-        _facts.Add(new StorageFact.NoRoom(full.Path));
+        _facts.Add(new StorageFact.NoRoom(diskFull.Path));
 
         // If the WAL's slots file already names the last frame, that frame is durable: the file is updated only after a
         // frame has been synced.
@@ -429,7 +435,8 @@ internal sealed partial class WalRecovery(IFileSystem files, string directory, L
             return;
         }
 
-        if (frame.Copy == FrameCopy.Only || (frame.Copy == FrameCopy.FirstOfTwo && last.BadCopy >= 0))
+        var isSecondCopyDamaged = frame.Copy == FrameCopy.FirstOfTwo && last.BadCopy >= 0;
+        if (frame.Copy == FrameCopy.Only || isSecondCopyDamaged)
         {
             Add(FrameCopy.SecondOfTwo);
         }
