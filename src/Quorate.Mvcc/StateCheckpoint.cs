@@ -125,6 +125,7 @@ internal sealed unsafe class StateCheckpoint : IDisposable
         _writer.PieceBytes = bytesMax;
         if (_isReplaced is null)
         {
+            // Marking comes first. Its last step sets _isReplaced to the files that will be rewritten.
             MarkNext();
         }
         else if (_isCopying)
@@ -133,6 +134,7 @@ internal sealed unsafe class StateCheckpoint : IDisposable
         }
         else if (_at <= _marked.Length)
         {
+            // The position after the last file stands for the values that are only in memory.
             BeginNextCopy(_isReplaced);
         }
         else
@@ -162,7 +164,9 @@ internal sealed unsafe class StateCheckpoint : IDisposable
 
     private void MarkNext()
     {
-        if (_floors == _set.Floors || _at == _marked.Length || _marked[_at].FirstRevision > Compact)
+        // Nothing more can be dead if the floors are unchanged, or if the remaining files begin after the compaction.
+        var isMarkingDone = _floors == _set.Floors || _at == _marked.Length || _marked[_at].FirstRevision > Compact;
+        if (isMarkingDone)
         {
             _isReplaced = RewritePlan.Choose(_marked, Owner.Options.SegmentBytes, _rewriteBytes, FirstCleanId);
             _at = 0;
@@ -174,7 +178,8 @@ internal sealed unsafe class StateCheckpoint : IDisposable
         var segment = _marked[_at];
         var dead = new byte[(segment.Info.Rows + 7) / 8];
         dead.AsSpan().Fill(byte.MaxValue);
-        dead[^1] >>= -segment.Info.Rows & 7;
+        var unusedBits = (dead.Length * 8) - segment.Info.Rows;
+        dead[^1] >>= unusedBits;
         var liveRows = 0;
         var liveBytes = 0L;
         Seek(segment.FirstRevision, segment.FirstRow, segment.LastRow);
@@ -203,20 +208,20 @@ internal sealed unsafe class StateCheckpoint : IDisposable
             _result.Add(_marked[_at]);
         }
 
-        _withDamagedIndex =
-            _at < _marked.Length && _marked[_at].File.Damage == SegmentDamage.Index ? _marked[_at] : null;
         if (_at < _marked.Length)
         {
             var segment = _marked[_at];
+            _withDamagedIndex = segment.File.Damage == SegmentDamage.Index ? segment : null;
             ReplacedBytes += segment.DiskBytes;
             Seek(segment.FirstRevision, segment.FirstRow, segment.LastRow);
         }
         else
         {
+            _withDamagedIndex = null;
             Seek(_set.TailRevision, _set.TailStart, TailEnd.Row - 1);
         }
 
-        _at = _at + 1;
+        _at++;
         _isCopying = true;
     }
 
@@ -236,7 +241,8 @@ internal sealed unsafe class StateCheckpoint : IDisposable
             {
                 var value = ReadLost(record) is { } remains ? remains : ReadVerified(record);
                 var row = SegmentRow.Of(record, Owner.Table.Authors);
-                WrittenBytes += _writer.Add(row, value, record->Row, FindLink(record->Row)) ? row.Length : bytes;
+                var isLinkedToWal = _writer.Add(row, value, record->Row, FindLink(record->Row));
+                WrittenBytes += isLinkedToWal ? row.Length : bytes;
                 read += bytes;
             }
             else

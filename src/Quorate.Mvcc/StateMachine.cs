@@ -211,6 +211,7 @@ public sealed class StateMachine : IDisposable
 
         if (encodedCommand.Length < CommandFormat.HeadBytes || encodedCommand[1] <= CommandFormat.LastOfFirstLevel)
         {
+            // Byte 1 is the kind. Every member knows the kinds of the first level, and rejects a truncated command.
             return true;
         }
 

@@ -50,6 +50,7 @@ internal sealed class CommandApplier(WriteBatch batch)
         };
     }
 
+    // Applies a write that has a write id at most once. Its slot stores the result of the latest write, for retries.
     private ApplyResult ApplyInSlot(in CommittedEntry entry)
     {
         var headBytes = CommandHead.TryRead(entry.Payload.Span, out var head, out var kind, out _);
@@ -73,6 +74,7 @@ internal sealed class CommandApplier(WriteBatch batch)
         var latest = slots.Find(write);
         if (latest?.Sequence == write.Sequence)
         {
+            // This is a retry, unless the client has used the same id for a different command.
             _ = CommandCodec.TryRead(entry.Payload, out var command, out _);
             return latest.Fingerprint == write.Fingerprint
                 ? new WriteReplay(latest, batch.ReadFloors).Run(command, entry.WantsResult)
@@ -102,11 +104,13 @@ internal sealed class CommandApplier(WriteBatch batch)
         return result;
     }
 
+    // Applies a command that has a request id at most once. A retry gets the stored result.
     private ApplyResult ApplyOnce(in CommittedEntry entry)
     {
         var headBytes = CommandHead.TryRead(entry.Payload.Span, out var head, out var kind, out var principal);
         if (headBytes == 0 || batch.FeatureLevel < batch.Tables.Sessions.Level)
         {
+            // The header is malformed, or the cluster does not store request ids yet, so there is nothing to look up.
             return ApplyCommand(entry);
         }
 
@@ -166,6 +170,7 @@ internal sealed class CommandApplier(WriteBatch batch)
             return new ApplyResult { Error = ApplyError.Corrupt };
         }
 
+        // A plain put is the most common command, so it is applied without decoding it into an object.
         var bodyOffset = PutReader.FindPlainBody(payload);
         if (bodyOffset > 0)
         {

@@ -46,6 +46,7 @@ internal static class CommandPolicy
 
         if (principal.IsEmpty)
         {
+            // The servers' own commands have no user, and need no permission.
             return IsOnlySentByClients(kind) ? ApplyError.UserNameEmpty : ApplyError.None;
         }
 
@@ -60,6 +61,7 @@ internal static class CommandPolicy
         if (batch.FeatureLevel >= PasswordCheckLevel && user.IsKnown
             && batch.Tables.Auth.Users.Find(name)?.PasswordRevision > head.AuthRevision)
         {
+            // The password has changed since this request was authenticated.
             return ApplyError.CredentialsRevoked;
         }
 

@@ -75,10 +75,13 @@ internal sealed unsafe class CommitApplier(WriteBatch batch, CommitCommand commi
             _puts[put.Key] = put;
         }
 
-        return commit.Adjusts.All(TryFold) ? ApplyError.None : ApplyError.NotACounter;
+        var areAllCounters = commit.Adjusts.All(TryConvertToPut);
+        return areAllCounters ? ApplyError.None : ApplyError.NotACounter;
     }
 
-    private bool TryFold(Adjustment adjust)
+    // Turns an adjustment into a put of the sum. It adds to this commit's own put of the key, or else to the stored
+    // value. A missing or removed key counts as 0. Returns false if the value is not an 8-byte counter.
+    private bool TryConvertToPut(Adjustment adjust)
     {
         var sum = new byte[sizeof(long)];
         ReadOnlySpan<byte> before = sum;

@@ -21,6 +21,8 @@ internal sealed unsafe class Compactor(KvTable table)
     // A chunk of at most a quarter of the normal size is worth merging even if all its records survive.
     private const int SmallChunkDivisor = 4;
 
+    private const int BetweenPasses = -1;
+
     private readonly RevisionLog _log = table.Log;
     private (HistoryFloors Floors, long Batch)? _noted;
 
@@ -29,10 +31,10 @@ internal sealed unsafe class Compactor(KvTable table)
     private HistoryFloors _floors = HistoryFloors.None;
     private long _since;
 
-    // A pass examines the memory chunks in order. _at is the index of the next chunk, or -1 between passes. The pass
+    // A pass examines the memory chunks in order. _at is the index of the next chunk, or BetweenPasses. The pass
     // skips chunks that read views from before the compaction still use. _heldBy identifies the newest of those views
     // by its write batch number.
-    private int _at = -1;
+    private int _at = BetweenPasses;
     private long _heldBy;
     private bool _wantsPass;
 
@@ -82,7 +84,7 @@ internal sealed unsafe class Compactor(KvTable table)
 
     /// <summary>Whether calling <c>Step</c> now would do any work.</summary>
     public bool HasWork(List<long> pins) =>
-        _at >= 0 || _wantsPass || _noted is not null || NewestBefore(_since, pins) < _heldBy;
+        _at != BetweenPasses || _wantsPass || _noted is not null || NewestBefore(_since, pins) < _heldBy;
 
     private static long NewestBefore(long batch, List<long> pins)
     {
@@ -95,6 +97,7 @@ internal sealed unsafe class Compactor(KvTable table)
         return newest;
     }
 
+    // Continues the pass, or begins one, until it finds chunks to merge or has examined about bytesMax bytes.
     private bool TryFindRun(int bytesMax, List<long> pins)
     {
         if (_noted is { } noted)
@@ -104,27 +107,28 @@ internal sealed unsafe class Compactor(KvTable table)
             _wantsPass = true;
         }
 
-        if (_at < 0)
+        if (_at == BetweenPasses)
         {
             _at = 0;
             _heldBy = 0;
             _wantsPass = false;
         }
 
-        var held = NewestBefore(_since, pins);
+        var newestOldView = NewestBefore(_since, pins);
         for (var examined = 0L; examined < bytesMax; _at++)
         {
             // End the pass before the last chunk, because that chunk is still being written.
             if (_at >= _log.Count - 1)
             {
-                _at = -1;
+                _at = BetweenPasses;
                 _isPassPending = _wantsPass;
                 return false;
             }
 
-            if (_log[_at].Chunk.BornIn <= held)
+            if (_log[_at].Chunk.BornIn <= newestOldView)
             {
-                _heldBy = Math.Max(_heldBy, held);
+                // A view from before the compaction may still read this chunk, so leave it for a later pass.
+                _heldBy = Math.Max(_heldBy, newestOldView);
                 examined++;
                 continue;
             }
@@ -165,9 +169,9 @@ internal sealed unsafe class Compactor(KvTable table)
                 break;
             }
 
-            count = count + 1;
-            usedBytes = usedBytes + used;
-            keptBytes = keptBytes + kept;
+            count++;
+            usedBytes += used;
+            keptBytes += kept;
         }
 
         examined++;
@@ -202,17 +206,19 @@ internal sealed unsafe class Compactor(KvTable table)
     // records, it is inserted in the revision log, just before the chunks that remain to be copied.
     private void Rewrite(int bytesMax)
     {
-        var listed = _target is { Used: > 0 } ? 1 : 0;
-        var changed = new List<ChunkPart>();
+        // If an earlier step has inserted _target, it is at _at and the remaining chunks follow it.
+        var targetParts = _target is { Used: > 0 } ? 1 : 0;
+        var replacements = new List<ChunkPart>();
         var taken = 0;
         var bytesLeft = bytesMax;
         while (taken < _runParts && bytesLeft > 0)
         {
-            var part = _log[_at + listed + taken++];
+            var part = _log[_at + targetParts + taken];
+            taken++;
             var rest = part with { Start = RewritePart(part, ref bytesLeft) };
             if (rest.Bytes > 0)
             {
-                changed.Add(rest);
+                replacements.Add(rest);
             }
             else
             {
@@ -220,13 +226,14 @@ internal sealed unsafe class Compactor(KvTable table)
             }
         }
 
-        _runParts -= taken - changed.Count;
+        var finishedParts = taken - replacements.Count;
+        _runParts -= finishedParts;
         if (_target is { Used: > 0 })
         {
-            changed.Insert(0, new ChunkPart(_target, 0, _target.Used));
+            replacements.Insert(0, new ChunkPart(_target, 0, _target.Used));
         }
 
-        _log.Replace(_at, listed + taken, CollectionsMarshal.AsSpan(changed));
+        _log.Replace(_at, targetParts + taken, CollectionsMarshal.AsSpan(replacements));
         if (_runParts == 0)
         {
             StoreInvariant.Holds(_target is null || _target.Used == _target.Capacity, "what is kept is what is moved");
@@ -276,6 +283,7 @@ internal sealed unsafe class Compactor(KvTable table)
             _log.Chunks.At(record->Previous)->Successor = position;
         }
 
+        // Redirect what points to the record: the key's next version if there is one, and otherwise the index.
         if (record->SupersededAt != 0)
         {
             Volatile.Write(ref _log.Chunks.At(record->Successor)->Previous, position);
@@ -287,6 +295,7 @@ internal sealed unsafe class Compactor(KvTable table)
 
         if (record->SupersededAt != 0 || record->IsTombstone)
         {
+            // A later compaction may free this record.
             target.DoubtfulBytes += bytes;
         }
     }

@@ -85,15 +85,23 @@ internal sealed unsafe class FloorApplier(WriteBatch batch)
     {
         var policies = batch.Tables.Policies;
         var compact = Math.Max(compaction.Value, batch.CompactRevision.Value);
-        var keeps = policies.Prefixes.Any(static policy => policy.KeepHistorySeconds > 0);
+        var hasRetention = policies.Prefixes.Any(static policy => policy.KeepHistorySeconds > 0);
+
+        // The index of the policy whose prefix is compacted further; negative if there is none.
         var account = further is null ? -1 : policies.SearchPrefix(further.Prefix.Span);
-        if (!keeps && batch.Floors.IsUniform && account < 0)
+        var hasOneFloor = !hasRetention && batch.Floors.IsUniform && account < 0;
+        if (hasOneFloor)
         {
             batch.RaiseFloors(table.WithClock(0), new Revision(compact));
             return;
         }
 
-        nowMs = table.ClockMs > 0 && nowMs - table.ClockMs > ClockStepMsMax ? table.ClockMs + ClockStepMsMax : nowMs;
+        if (table.ClockMs > 0 && nowMs - table.ClockMs > ClockStepMsMax)
+        {
+            nowMs = table.ClockMs + ClockStepMsMax;
+        }
+
+        // Ranges with the same retention and revision share a target, because finding one searches the history.
         var targets = new SortedDictionary<(long Seconds, long UpTo), FloorRange>();
         var ranges = Split(policies.BoundsOf(one => one.KeepHistorySeconds > 0 || (account >= 0 && one.HasLimit)));
         for (var at = 0; at < ranges.Count; at++)
@@ -104,15 +112,16 @@ internal sealed unsafe class FloorApplier(WriteBatch batch)
             var upTo = isFurther ? further!.Revision : compaction.Value;
             if (!targets.TryGetValue((seconds, upTo), out var target))
             {
-                var expired = seconds == 0 ? long.MaxValue : FindLastBefore(nowMs - (seconds * 1000));
-                targets[(seconds, upTo)] = target = FloorAt(Math.Min(expired, upTo));
+                var floor = seconds == 0 ? upTo : Math.Min(FindLastBefore(nowMs - (seconds * 1000)), upTo);
+                target = FloorAt(floor);
+                targets[(seconds, upTo)] = target;
             }
 
             ranges[at] = Raise(ranges[at], target);
             compact = Math.Max(compact, ranges[at].Floor);
         }
 
-        table = table.WithClock(keeps ? Math.Max(table.ClockMs, nowMs) : 0);
+        table = table.WithClock(hasRetention ? Math.Max(table.ClockMs, nowMs) : 0);
         batch.RaiseFloors(table.WithRanges(ranges, compaction, new Revision(compact)), new Revision(compact));
     }
 
@@ -218,6 +227,7 @@ internal sealed unsafe class FloorApplier(WriteBatch batch)
             }
         }
 
+        // The search also saw compacted records, which other members may have freed. Go back to one that is kept.
         var floors = batch.Floors;
         var scan = new ReverseScan(batch.Records, low, subRevision: 0);
         for (var record = scan.Next(); record is not null && TimeOf(record) > 0; record = scan.Next())

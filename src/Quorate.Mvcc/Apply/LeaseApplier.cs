@@ -21,6 +21,7 @@ internal static class LeaseApplier
 
     private static ApplyResult ApplyToOne(WriteBatch batch, byte kind, ReadOnlySpan<byte> body, ulong index)
     {
+        // The body is a lease id. A grant adds the time to live, and a revoke adds the last known renewal.
         var expectedBytes = kind == CommandFormat.LeaseRenew ? IdBytes : PairBytes;
         if (body.Length != expectedBytes)
         {
@@ -80,6 +81,7 @@ internal static class LeaseApplier
     // since then, it is not revoked.
     private static ApplyResult Revoke(WriteBatch batch, Lease lease, ulong renewedAt)
     {
+        // A client's revoke has a renewedAt of 0, and always takes effect.
         if (renewedAt != 0 && renewedAt != lease.RenewedAt)
         {
             return default;

@@ -25,6 +25,7 @@ internal sealed unsafe class LimitCheck
         var at = batch.Usage.HasLimits ? batch.Tables.Policies.Innermost(put.Key) : -1;
         if (at < 0)
         {
+            // No limit applies to this key.
             return null;
         }
 
@@ -45,6 +46,7 @@ internal sealed unsafe class LimitCheck
 
     private ExceededLimit? Run(List<Command> writes)
     {
+        // Collect the distinct keys that are put under a policy, in key order.
         foreach (var key in writes.OfType<PutCommand>().Select(static put => put.Key).Order(KeyRange.Order))
         {
             if (Policies.Innermost(key.Span) >= 0 && (_keys.Count == 0 || !_keys[^1].Span.SequenceEqual(key.Span)))
@@ -96,6 +98,7 @@ internal sealed unsafe class LimitCheck
         }
     }
 
+    // Subtracts the usage of a deleted range, except for the keys that CountPutKeys has counted.
     private void CountOtherKeys(KeySpan range)
     {
         var reader = _batch.Reader;
@@ -110,7 +113,8 @@ internal sealed unsafe class LimitCheck
                 next++;
             }
 
-            if (next == _keys.Count || !_keys[next].Span.SequenceEqual(key))
+            var isCounted = next < _keys.Count && _keys[next].Span.SequenceEqual(key);
+            if (!isCounted)
             {
                 Count(key, default(PrefixUsage) - PrefixUsage.Of(record));
             }

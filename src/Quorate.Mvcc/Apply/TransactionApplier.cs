@@ -21,7 +21,8 @@ internal static class TransactionApplier
                 var isByAdmin = batch.Tables.Auth.PermissionsOf(Encoding.UTF8.GetString(principal)).IsRoot;
                 return new ApplyResult { Error = Grant(batch, claim, index, isByAdmin) };
             case ReleaseCommand release:
-                batch.Work.RevokedClaims += Encoding.UTF8.GetString(principal) == AuthTable.System ? 1 : 0;
+                var isRevokedByServer = Encoding.UTF8.GetString(principal) == AuthTable.System;
+                batch.Work.RevokedClaims += isRevokedByServer ? 1 : 0;
                 batch.Replace(batch.Tables.Claims.Without(release));
                 return default;
             default:

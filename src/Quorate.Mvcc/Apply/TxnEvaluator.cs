@@ -69,10 +69,9 @@ internal struct TxnEvaluator(
             return claims.IsReserved(put.Key, []) ? ApplyError.Reserved : PutApplier.ValidateInTxn(batch, put);
         }
 
-        return step.Kind == CommandFormat.DeleteRange && Decode(step) is DeleteRangeCommand delete
-            && claims.IsReserved(delete.Key.Span, delete.RangeEnd.Span)
-                ? ApplyError.Reserved
-                : ApplyError.None;
+        var deletesReservedKey = step.Kind == CommandFormat.DeleteRange && Decode(step) is DeleteRangeCommand delete
+            && claims.IsReserved(delete.Key.Span, delete.RangeEnd.Span);
+        return deletesReservedKey ? ApplyError.Reserved : ApplyError.None;
     }
 
     private readonly List<Command> DecodeWrites()

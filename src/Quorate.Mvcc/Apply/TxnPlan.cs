@@ -54,6 +54,7 @@ internal sealed class TxnPlan
             }
         }
 
+        // A loop that stopped at a malformed item has left its count above 0.
         return compares == 0 && operations == 0 && at == bytes.Length;
     }
 
@@ -87,6 +88,7 @@ internal sealed class TxnPlan
         return true;
     }
 
+    // Evaluates the compares of the transaction at this offset, and adds the steps of the branch that they choose.
     private void Add(ReadOnlySpan<byte> bytes, int at, in TxnConditions state)
     {
         var (compares, successes, failures) = CountsOf(bytes[at..]);
@@ -98,16 +100,22 @@ internal sealed class TxnPlan
             at += compare.Length;
         }
 
+        // The failure branch is encoded after the success branch, which must be read to get past it.
         var skipped = succeeded ? 0L : successes;
         var count = succeeded ? successes : failures;
         _steps.Add(new Step(CommandFormat.Txn, Body: default, succeeded, (int)count));
         for (var i = 0; i < skipped + count && TryReadOperation(bytes, ref at, out var step); i++)
         {
-            if (i >= skipped && step.Kind == CommandFormat.Txn)
+            if (i < skipped)
+            {
+                continue;
+            }
+
+            if (step.Kind == CommandFormat.Txn)
             {
                 Add(bytes, step.Body.Start.Value, state);
             }
-            else if (i >= skipped)
+            else
             {
                 _steps.Add(step);
             }

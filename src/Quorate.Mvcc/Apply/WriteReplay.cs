@@ -19,6 +19,7 @@ internal sealed class WriteReplay(WriteSlots.Row first, ReadFloors floors)
     /// </summary>
     public ApplyResult Run(Command? command, bool wantsResult)
     {
+        // Rebuilding the operations also advances _position, and sets _isLost and _hasReads.
         var plan = first.Error != ApplyError.None ? null : command switch
         {
             PutCommand put => Put(put),

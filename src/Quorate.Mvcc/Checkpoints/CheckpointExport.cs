@@ -42,7 +42,8 @@ internal sealed class CheckpointExport : IDisposable
         var segments = _checkpoint.Root.Segments;
         if (!_index.HasNext)
         {
-            if (++_segment == segments.Count)
+            _segment++;
+            if (_segment == segments.Count)
             {
                 return false;
             }

@@ -128,6 +128,7 @@ public readonly record struct CommandHead(
         return at;
     }
 
+    // Reads the optional fields that the flags announce. Returns the header's length, or 0 if it is malformed.
     private static int TryReadParts(
         ReadOnlySpan<byte> source, byte flags, out CommandHead head, out ReadOnlySpan<byte> principal)
     {
@@ -139,7 +140,8 @@ public readonly record struct CommandHead(
         }
 
         var at = CommandFormat.HeadBytes + StampOf(source).Length;
-        if (HasStamp(source) && at == CommandFormat.HeadBytes)
+        var isStampMalformed = HasStamp(source) && at == CommandFormat.HeadBytes;
+        if (isStampMalformed)
         {
             return 0;
         }
@@ -187,6 +189,7 @@ public readonly record struct CommandHead(
             return at;
         }
 
+        // A write id ends with a nonzero floor, and cannot be combined with a request id.
         var floor = BinaryPrimitives.TryReadUInt64LittleEndian(source[at..], out var read) ? read : 0;
         head = head with { Floor = floor };
         return head.Floor == 0 || HasRequestId(source) ? 0 : at + sizeof(ulong);

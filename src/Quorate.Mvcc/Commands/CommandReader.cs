@@ -179,14 +179,15 @@ internal partial struct CommandReader(ReadOnlyMemory<byte> source)
     {
         var kind = Byte();
         var length = Length();
-        var end = Remaining - length;
-        if (end < 0)
+        var remainingAfter = Remaining - length;
+        if (remainingAfter < 0)
         {
             Fail("an operation is truncated");
         }
 
         if (Error is not null)
         {
+            // This is only a placeholder: the command is discarded once Error is set.
             return new TxnOperation.Range(default);
         }
 
@@ -198,7 +199,7 @@ internal partial struct CommandReader(ReadOnlyMemory<byte> source)
             CommandFormat.Range => new TxnOperation.Range(ReadRange()),
             _ => throw UnknownCommandException.Operation(kind),
         };
-        if (Remaining != end)
+        if (Remaining != remainingAfter)
         {
             Fail("an operation is shorter than its declared length");
         }

@@ -142,9 +142,9 @@ public static partial class CommandValidator
             return KeyMissing;
         }
 
-        var known = compare.Target <= CompareTarget.Lease && compare.Relation <= CompareRelation.NotEqual;
-        var oneSide = compare.Target == CompareTarget.Value ? compare.Number == 0 : compare.Value.IsEmpty;
-        return known && oneSide
+        var isKnown = compare.Target <= CompareTarget.Lease && compare.Relation <= CompareRelation.NotEqual;
+        var hasOneOperand = compare.Target == CompareTarget.Value ? compare.Number == 0 : compare.Value.IsEmpty;
+        return isKnown && hasOneOperand
             ? null
             : new CommandFault(CommandFaultCode.InvalidCompare, "etcdserver: invalid compare");
     }

@@ -37,12 +37,14 @@ internal sealed class DuplicateKeyCheck
     }
 
     // Most branches have a single operation or a few puts, for which comparing every pair is cheaper than sorting.
+    // False means only that the full check is needed.
     private static bool IsPlainlyUnique(ReadOnlySpan<TxnOperation> branch)
     {
         for (var at = 0; at < branch.Length; at++)
         {
             if (branch.Length > PairwiseMax || branch[at] is not TxnOperation.Put put)
             {
+                // A single operation has nothing to conflict with, unless it is a nested transaction.
                 return branch is [not TxnOperation.Txn];
             }
 

@@ -31,8 +31,8 @@ internal sealed class ChangeListing
     public static VersionSelection Select(ReadView view, HistoryQuery query, long nowMs)
     {
         var request = HistoryToken.Identify($"changes {query.LimitPerRevision}", query.Keys.Key, query.Keys.RangeEnd);
-        if ((query.Cursor.IsEmpty ? StartOf(view, query, nowMs) : HistoryToken.Read(query.Cursor, request))
-            is not { } start)
+        var position = query.Cursor.IsEmpty ? StartOf(view, query, nowMs) : HistoryToken.Read(query.Cursor, request);
+        if (position is not { } start)
         {
             return new() { Fault = new(HistoryError.InvalidCursor) };
         }
@@ -43,12 +43,18 @@ internal sealed class ChangeListing
         }
 
         var scope = new SpanSet([query.Keys]);
-        scope = view.Scope is { } user ? new SpanSet(scope.Ranges.SelectMany(user.Readable.Intersect)) : scope;
+        if (view.Scope is { } user)
+        {
+            scope = new SpanSet(scope.Ranges.SelectMany(user.Readable.Intersect));
+        }
+
+        // The history is complete from the highest floor in the scope, or from revision 1 if nothing is compacted.
         var floors = scope.Ranges.Select(range => view.History.FloorOf(range.Key.Span, range.RangeEnd.Span));
         var oldest = floors.Append(1).Max();
         var page = new VersionSelection { From = oldest, FromMs = view.Root.TimeFrom(oldest) };
         var listing = new ChangeListing(query, page, start);
-        if (!listing.Fill(ChangeSource.Visit(view, scope, start.To, query.VisitsMax)))
+        var isComplete = listing.Fill(ChangeSource.Visit(view, scope, start.To, query.VisitsMax));
+        if (!isComplete)
         {
             page.Cursor = listing._position.ToBytes(request);
         }
@@ -56,6 +62,8 @@ internal sealed class ChangeListing
         return page;
     }
 
+    // Converts the query's bounds to an inclusive range of revisions. From a time means the first revision at or after
+    // it, and to a time means the last revision at or before it.
     private static HistoryToken StartOf(ReadView view, HistoryQuery query, long nowMs)
     {
         var current = view.Revision.Value;
@@ -80,7 +88,8 @@ internal sealed class ChangeListing
         {
             if (revision != _position.To)
             {
-                if (!FinishRevision())
+                var fitsOnPage = FinishRevision();
+                if (!fitsOnPage)
                 {
                     return false;
                 }
@@ -93,8 +102,13 @@ internal sealed class ChangeListing
             }
 
             visits++;
-            if (visited is { } change && change.Key.SequenceCompareTo(_position.Key.Span) >= 0
-                && ChangeSource.IsFinal(change) && (author.Length == 0 || change.Stamp.IsBy(author)))
+            if (visited is not { } change)
+            {
+                continue;
+            }
+
+            var isOnEarlierPage = change.Key.SequenceCompareTo(_position.Key.Span) < 0;
+            if (!isOnEarlierPage && ChangeSource.IsFinal(change) && (author.Length == 0 || change.Stamp.IsBy(author)))
             {
                 Collect(change);
             }
@@ -119,20 +133,23 @@ internal sealed class ChangeListing
     // Adds the current revision's changes to the page. Returns false if the page fills up first.
     private bool FinishRevision()
     {
+        // The queue returns the highest key first, so fill the array from its end.
         var changes = _matches == 0 ? [] : new KeptVersion[_first.Count];
         for (var i = changes.Length - 1; i >= 0; i--)
         {
             changes[i] = _first.Dequeue();
         }
 
-        var allowed = _query.LimitPerRevision > 0 ? _query.LimitPerRevision - _position.State : long.MaxValue;
+        var listedEarlier = _position.State;
+        var allowed = _query.LimitPerRevision > 0 ? _query.LimitPerRevision - listedEarlier : long.MaxValue;
         for (var i = 0; i < changes.Length && i < allowed; i++)
         {
+            // The last change within the limit reports how many more the revision has.
             var omitted = i + 1 == allowed ? _matches - allowed : 0;
             if (!_page.TryAdd(VersionPair.Of(changes[i]) with { Omitted = omitted }, _query))
             {
                 var key = i == 0 ? _position.Key : HistoryToken.Between(changes[i - 1].Key, changes[i].Key);
-                _position = _position with { State = _position.State + i, Key = key };
+                _position = _position with { State = listedEarlier + i, Key = key };
                 return false;
             }
         }

@@ -52,6 +52,8 @@ internal static class ChangeSource
     {
         var newest = new PriorityQueue<KeptVersion, long>();
         var visits = 0L;
+
+        // Count the keys first, which is cheap because it skips whole leaves of the index.
         foreach (var range in scope.Ranges)
         {
             var (place, end) = view.Reader.Seek(range.Key.Span, range.RangeEnd.Span);
@@ -71,6 +73,7 @@ internal static class ChangeSource
 
             if (Rewind(latest, until, ref visits) is { } version)
             {
+                // The queue returns the lowest priority first, so negate the revision.
                 newest.Enqueue(version, -version.Revision);
             }
         }
@@ -110,13 +113,16 @@ internal static class ChangeSource
 
         private unsafe (long, KeptVersion?)? Next()
         {
+            // _largeRevision is the revision that is being read forward, or 0 while the scan runs backward.
             var record = _largeRevision == 0 ? null : _forward.Next();
             if (record is null || record->ModRevision != _largeRevision)
             {
                 record = _back.Next();
-                _largeRevision = record is not null && record->SubRevision >= largeChanges ? record->ModRevision : 0;
+                var isLarge = record is not null && record->SubRevision >= largeChanges;
+                _largeRevision = isLarge ? record->ModRevision : 0;
                 if (_largeRevision != 0)
                 {
+                    // Read this revision from its first change. The backward scan later resumes before it.
                     _back = new ReverseScan(_records, _largeRevision, subRevision: 0);
                     _forward = RecordScan.From(_records, _largeRevision);
                     record = _forward.Next();

@@ -29,37 +29,52 @@ internal static unsafe class CompactionSearch
     {
         var root = view.Root;
         var policies = root.Tables.Policies;
-        var from = FindStart(root, account);
-        if (from is not { } found || upTo <= found)
+        var compactedTo = FindStart(root, account);
+        if (compactedTo is not { } from || upTo <= from)
         {
-            // Only the state machine knows how much of the history that a policy keeps has expired.
-            return account >= 0 && (from is null || HasRetention(policies, account)) ? upTo : null;
+            // Only history that a retention policy keeps can be left. The state machine alone knows how much of that
+            // has expired, so a prefix with such a policy is compacted anyway.
+            var mayHaveExpiredHistory = account >= 0 && (compactedTo is null || HasRetention(policies, account));
+            return mayHaveExpiredHistory ? upTo : null;
         }
 
-        if (amount == HistoryAmount.All)
+        if (amount == HistoryAmount.All || FreesLessThan(root, from, upTo, amount.Least))
         {
+            // All the history that may go is needed, so there is no earlier revision to search for.
             return upTo;
         }
 
-        if (upTo < root.Revision.Value)
+        var revision = Scan(view, account, from, upTo, amount);
+        if (revision is not { } end)
         {
-            var outdatedAtEnd = root.OutdatedBytesAt(upTo + 1);
-            if (outdatedAtEnd > 0 && outdatedAtEnd - root.OutdatedBytesAt(found) < amount.Least)
-            {
-                return upTo;
-            }
+            return null;
         }
 
-        var revision = Scan(view, account, found, upTo, amount);
-        if (revision is not { } end || amount.DeletedMax is not { } deletedMax)
+        if (amount.DeletedMax is not { } deletedMax)
         {
-            return revision;
+            // The caller does not protect mass deletes.
+            return end;
         }
 
-        var massDelete = MassDeletes.FindStart(view, found, end, deletedMax, key => Covers(policies, account, key));
-        return massDelete is { } start ? Scan(view, account, found, start - 1, amount) : revision;
+        // Stop before the first mass delete, so that it can still be undone.
+        var massDelete = MassDeletes.FindStart(view, from, end, deletedMax, key => Covers(policies, account, key));
+        return massDelete is { } start ? Scan(view, account, from, start - 1, amount) : end;
     }
 
+    // Whether the running totals in the records prove, without a scan, that compacting to upTo frees too little.
+    private static bool FreesLessThan(StoreRoot root, long from, long upTo, long bytes)
+    {
+        if (upTo >= root.Revision.Value)
+        {
+            // The total is read from a record after upTo, and there is none.
+            return false;
+        }
+
+        var outdatedAtEnd = root.OutdatedBytesAt(upTo + 1);
+        return outdatedAtEnd > 0 && outdatedAtEnd - root.OutdatedBytesAt(from) < bytes;
+    }
+
+    // Adds up what each revision frees, oldest first, and returns the last one to compact, or null.
     // A put frees the key's previous version at its own revision. A tombstone is freed one revision later.
     private static long? Scan(ReadView view, int account, long from, long upTo, HistoryAmount amount)
     {
@@ -67,13 +82,16 @@ internal static unsafe class CompactionSearch
         var reader = view.Reader;
         var scan = RecordScan.From(root.Records, from);
         var record = scan.Next();
-        var left = RecordsMax;
-        long found = from, freed = 0, tombstones = 0;
-        while (found < upTo && left > 0 && (freed < amount.Least || freed < amount.Most))
+        var recordsLeft = RecordsMax;
+        var found = from;
+        var freed = 0L;
+        var tombstoneBytes = 0L;
+        while (found < upTo && recordsLeft > 0 && (freed < amount.Least || freed < amount.Most))
         {
             var revision = record is null ? upTo : Math.Min(upTo, record->ModRevision);
-            var bytes = tombstones;
-            for (tombstones = 0; record is not null && record->ModRevision == revision; record = scan.Next(), left--)
+            var bytes = tombstoneBytes;
+            tombstoneBytes = 0;
+            for (; record is not null && record->ModRevision == revision; record = scan.Next(), recordsLeft--)
             {
                 var key = Record.Key(record);
                 if (Covers(root.Tables.Policies, account, key))
@@ -81,11 +99,13 @@ internal static unsafe class CompactionSearch
                     var floor = root.Floors.Of(key);
                     var previous = reader.Previous(record, floor);
                     bytes += previous is null || previous->IsTombstone ? 0 : SizeOf(previous);
-                    tombstones += record->IsTombstone && revision >= floor ? SizeOf(record) : 0;
+                    tombstoneBytes += record->IsTombstone && revision >= floor ? SizeOf(record) : 0;
                 }
             }
 
-            if (freed >= amount.Least && (freed + bytes > amount.Most || bytes > amount.RevisionMax))
+            var isNeeded = freed < amount.Least;
+            var freesTooMuch = freed + bytes > amount.Most || bytes > amount.RevisionMax;
+            if (!isNeeded && freesTooMuch)
             {
                 break;
             }
@@ -94,7 +114,9 @@ internal static unsafe class CompactionSearch
             freed += bytes;
         }
 
-        return found > from && (freed > 0 || amount.Least > 0 || left <= 0) ? found : null;
+        // A precaution that frees nothing is skipped, unless the scan was cut short and the next one must get further.
+        var isWorthwhile = freed > 0 || amount.Least > 0 || recordsLeft <= 0;
+        return found > from && isWorthwhile ? found : null;
 
         int SizeOf(Record* version) => amount.CountsValues ? version->Cost : Record.CostOf(version->KeyLength, 0);
     }

@@ -26,14 +26,29 @@ internal static class DiffListing
                 return new() { Fault = new(HistoryError.InvalidCursor) };
             }
 
-            first = first is null ? null : StorePoint.AtRevision(cursor.From);
-            (keys, second) = (keys with { Key = cursor.Key }, StorePoint.AtRevision(cursor.To));
+            // Later pages compare the same revisions as the first page.
+            if (first is not null)
+            {
+                first = StorePoint.AtRevision(cursor.From);
+            }
+
+            keys = keys with { Key = cursor.Key };
+            second = StorePoint.AtRevision(cursor.To);
         }
 
-        long from = 0, to = 0;
-        var fault = first?.Resolve(view, keys, nowMs, out from) ?? second.Resolve(view, keys, nowMs, out to);
+        // Without a first point, `from` stays 0, which stands for an empty store.
+        var from = 0L;
+        var to = 0L;
+        var fault = first?.Resolve(view, keys, nowMs, out from);
+        fault ??= second.Resolve(view, keys, nowMs, out to);
         var page = new VersionSelection { Fault = fault, From = from, To = to };
-        if (fault is null && Fill(page, view.History.Keys(keys), query) is { } next)
+        if (fault is not null)
+        {
+            return page;
+        }
+
+        var next = Fill(page, view.History.Keys(keys), query);
+        if (next is not null)
         {
             page.Cursor = new HistoryToken(from, to, State: 0, next).ToBytes(request);
         }
@@ -48,10 +63,18 @@ internal static class DiffListing
         var last = default(KeptVersion);
         foreach (var latest in keys)
         {
-            var isOver = visits++ >= query.VisitsMax;
-            var pair = new VersionPair(
-                page.From == 0 ? null : Find(latest, page.From, ref visits), Find(latest, page.To, ref visits));
-            if (isOver || !(pair.IsUnchanged(out var hasRead) || page.TryAdd(pair, query)))
+            var isOverBudget = visits >= query.VisitsMax;
+            visits++;
+            var before = page.From == 0 ? null : Find(latest, page.From, ref visits);
+            var after = Find(latest, page.To, ref visits);
+            if (isOverBudget)
+            {
+                return HistoryToken.Between(last.Key, latest.Key);
+            }
+
+            var pair = new VersionPair(before, after);
+            var differs = !pair.IsUnchanged(out var hasRead);
+            if (differs && !page.TryAdd(pair, query))
             {
                 return HistoryToken.Between(last.Key, latest.Key);
             }

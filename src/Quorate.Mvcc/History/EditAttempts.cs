@@ -28,10 +28,10 @@ internal sealed class EditAttempts
     {
         if (Conflict is { Key: var key } && digest == _digest)
         {
+            // The conflict did not change the plan, so stop reading that key's folder.
             var folder = key[..(key.Span.LastIndexOf((byte)'/') + 1)];
-            _unread.Add(folder.IsEmpty || _unread.Count >= FoldersMax
-                ? KeyEdit.AllKeys
-                : new(folder, KeyRange.PrefixEnd(folder.Span)));
+            var dropsAllRanges = folder.IsEmpty || _unread.Count >= FoldersMax;
+            _unread.Add(dropsAllRanges ? KeyEdit.AllKeys : new(folder, KeyRange.PrefixEnd(folder.Span)));
         }
 
         Target = target;

@@ -119,8 +119,14 @@ internal sealed class EditPlan
     {
         var scope = new EditScope(_view, revert.Keys, revert.Rules);
         var point = resolved is { } revision ? StorePoint.AtRevision(revision) : revert.To;
-        if (point.Resolve(_view, revert.Keys, nowMs, out var target) is not null
-            && point.Resolve(_view, scope.Limiting, nowMs, out target) is { } unresolved)
+        var unresolved = point.Resolve(_view, revert.Keys, nowMs, out var target);
+        if (unresolved is not null)
+        {
+            // Purged or excluded keys must not prevent the revert, so retry with the range that limits it.
+            unresolved = point.Resolve(_view, scope.Limiting, nowMs, out target);
+        }
+
+        if (unresolved is not null)
         {
             return unresolved;
         }
@@ -172,14 +178,15 @@ internal sealed class EditPlan
     {
         var key = change.Key.ToArray();
         var latest = _history.Latest(change.Key)!.Value;
-        if (new VersionPair(Live(change), Live(latest)).IsUnchanged(out _))
+        var isStillCurrent = new VersionPair(Live(change), Live(latest)).IsUnchanged(out _);
+        if (isStillCurrent)
         {
             return Change(new VersionPair(Live(latest), change.Before));
         }
 
-        return SkipIfOwned(Live(latest)) || SkipIfOwned(Live(change)) || SkipIfOwned(change.Before)
-            ? null
-            : new(HistoryError.Overwritten, latest.Revision, key);
+        // The key was overwritten since. That fails the undo, unless the undo would skip the key anyway.
+        var isSkipped = SkipIfOwned(Live(latest)) || SkipIfOwned(Live(change)) || SkipIfOwned(change.Before);
+        return isSkipped ? null : new(HistoryError.Overwritten, latest.Revision, key);
     }
 
     private HistoryFault? Delete(KeyEdit.Delete delete) => ForEach(
@@ -216,7 +223,13 @@ internal sealed class EditPlan
         }
 
         var isUnchanged = pair.IsUnchanged(out _);
-        if ((isUnchanged && !copy.IsMove) || SkipIfOwned(pair.Before))
+        if (isUnchanged && !copy.IsMove)
+        {
+            // The destination already matches. Only a move has more to do: it deletes the source.
+            return null;
+        }
+
+        if (SkipIfOwned(pair.Before))
         {
             return null;
         }
@@ -227,7 +240,8 @@ internal sealed class EditPlan
         }
 
         _reads.AddRange(new KeySpan(key), new KeySpan(source.Key.ToArray()));
-        if (!isUnchanged && Write(pair) is { } writeFault)
+        var writeFault = isUnchanged ? null : Write(pair);
+        if (writeFault is not null)
         {
             return writeFault;
         }

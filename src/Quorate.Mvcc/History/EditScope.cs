@@ -45,6 +45,8 @@ internal sealed class EditScope
     public IEnumerable<KeySpan> PurgedAt(long revision) =>
         from part in _parts where part.IsPurged && part.Floor > revision select part.Keys;
 
+    // Splits all keys into ranges with one floor and one policy. A range counts as purged if its floor is higher than
+    // compaction explains.
     private static IEnumerable<(KeySpan Keys, long Floor, bool IsPurged)> SplitStore(StoreRoot root)
     {
         var floors = root.Floors;
@@ -53,6 +55,9 @@ internal sealed class EditScope
 
         // Start at the lowest key instead of the empty one, because as a range end it would mean "no upper bound".
         var starts = floors.SplitAt(bounds.Append([0]))[1..];
+
+        // Find two minimums for each policy: `lowest` is the lowest floor among the keys whose retention it sets, and
+        // `compacted` is the lowest among the keys that count toward its limit and share its retention.
         var lowest = Enumerable.Repeat(long.MaxValue, policies.Prefixes.Length).ToArray();
         var compacted = Enumerable.Repeat(long.MaxValue, policies.Prefixes.Length).ToArray();
         foreach (var start in starts)
@@ -74,6 +79,9 @@ internal sealed class EditScope
         {
             var floor = floors.Of(start);
             var account = policies.NearestLimited(policies.Innermost(start));
+
+            // Either the floor is above both the store's and the limited prefix's compaction (a negative account means
+            // no such prefix), or other keys under the same retention policy have older history.
             var isPurged = (floor > root.LastCompaction.Value && (account < 0 || floor > compacted[account]))
                 || RetentionPoliciesOf(policies, start).Any(policy => floor > lowest[policy]);
             yield return (new(start, at + 1 < starts.Count ? starts[at + 1] : KeyRange.FromKey), floor, isPurged);

@@ -40,9 +40,11 @@ internal sealed record EditWarning(EditWarningKind Kind, long Revision = 0, byte
         var next = RecordScan.From(root.Records, revision + 1).Next();
         if (StorePoint.IsClockBehind(root, nowMs) || (next is not null && root.TimeOf(next) != next->Stamp.UnixMs))
         {
+            // The clock is behind the store's time, or the next revision's time was corrected afterwards.
             return new(EditWarningKind.WrongClock, revision);
         }
 
-        return root.RevisionAt(unixMs - 1).After < revision ? new(EditWarningKind.SharedTime, revision) : null;
+        var isTimeShared = root.RevisionAt(unixMs - 1).After < revision;
+        return isTimeShared ? new(EditWarningKind.SharedTime, revision) : null;
     }
 }

@@ -25,6 +25,7 @@ internal static unsafe class MassDeletes
             var record = scan.Next();
             if (record is null || (record->ModRevision > upTo && revisions.Count == 0))
             {
+                // Deletes after upTo matter only if they can add to one at or before it.
                 break;
             }
 
@@ -36,6 +37,7 @@ internal static unsafe class MassDeletes
             var deleted = view.Reader.Previous(record, view.Root.Floors.Of(Record.Key(record)));
             if (deleted is null)
             {
+                // The deleted version is already compacted, so no undo can restore it.
                 continue;
             }
 
@@ -45,6 +47,8 @@ internal static unsafe class MassDeletes
                 steps.Add(0);
             }
 
+            // An undo restores this key if it starts after the key's creation and not after this delete. Add the size
+            // at the first such revision, and subtract it again after the last.
             var firstAfterCreation = revisions.BinarySearch(deleted->CreateRevision + 1);
             var bytes = deleted->Cost + record->Cost;
             steps[firstAfterCreation < 0 ? ~firstAfterCreation : firstAfterCreation] += bytes;

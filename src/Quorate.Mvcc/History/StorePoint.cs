@@ -27,6 +27,8 @@ internal readonly record struct StorePoint(long? Revision, long? UnixMs, long? A
     {
         var oldest = Math.Max(1, view.History.FloorOf(keys.Key.Span, keys.RangeEnd.Span));
         var time = TimeAt(nowMs);
+
+        // A time that the history no longer covers becomes revision 0, which is rejected below as too old.
         revision = time is null
             ? Revision ?? view.Revision.Value
             : view.History.RevisionAt(time.Value, keys.Key.Span, keys.RangeEnd.Span) ?? 0;

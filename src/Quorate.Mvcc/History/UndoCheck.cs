@@ -18,6 +18,7 @@ internal static class UndoCheck
 
         if (revision > floor)
         {
+            // The history is there, but an undo of the whole revision must not leave out keys hidden from the caller.
             return undo.Keys is null && HasHiddenKeys(view, revision) ? new(HistoryError.HiddenKeys, revision) : null;
         }
 
@@ -28,6 +29,7 @@ internal static class UndoCheck
             return null;
         }
 
+        // Suggest a prefix to which the caller can narrow the undo, if its history reaches back far enough.
         var prefix = FindCommonPrefix(KeptChanges(view, revision).Where(change => scope.Keys.Contains(change.Key)));
         var isUsable = prefix.Length > 0
             && new EditScope(view, new(prefix, KeyRange.PrefixEnd(prefix)), EditRules.Default).Floor < revision;

@@ -49,9 +49,19 @@ internal readonly record struct VersionPair(KeptVersion? Before, KeptVersion? Af
             return true;
         }
 
-        hasReadValues = before.Lease == after.Lease && before.ValueLength == after.ValueLength
-            && (before.Record->Row == 0 || after.Record->Row == 0 || before.Record->Checksum == after.Record->Checksum);
-        return hasReadValues && before.Copy().Value.Span.SequenceEqual(after.Copy().Value.Span);
+        if (before.Lease != after.Lease || before.ValueLength != after.ValueLength)
+        {
+            return false;
+        }
+
+        var haveChecksums = before.Record->Row != 0 && after.Record->Row != 0;
+        if (haveChecksums && before.Record->Checksum != after.Record->Checksum)
+        {
+            return false;
+        }
+
+        hasReadValues = true;
+        return before.Copy().Value.Span.SequenceEqual(after.Copy().Value.Span);
     }
 
     /// <summary>Makes a copy that outlives the view. It may wait for the disk.</summary>

@@ -79,7 +79,8 @@ internal unsafe struct KeyCursor
     public int PassLeaf(in KeyCursor end, out int passed)
     {
         var stop = _leaf == end._leaf ? end._at : _leaf->Head.Count;
-        var live = passed = stop - _at;
+        passed = stop - _at;
+        var live = passed;
         for (; _at < stop; _at++)
         {
             live -= (_leaf->Values[_at] & KeyIndex.TombstoneBit) != 0 ? 1 : 0;

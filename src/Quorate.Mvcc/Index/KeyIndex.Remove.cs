@@ -44,6 +44,7 @@ internal sealed unsafe partial class KeyIndex
         node->Values[at] = (ulong)child;
         if (child->Head.Count < SmallCount && node->Head.Count > 1)
         {
+            // Merge the small child with its right neighbor, or with its left one if it is the last child.
             TryJoin(node, at + 1 < node->Head.Count ? at : at - 1);
         }
 

@@ -87,6 +87,7 @@ internal sealed unsafe partial class KeyIndex
         split = new Split(ShortestSeparator(leaf, right), right);
     }
 
+    // On entry, `split` is the new child to insert. On return, it is this node's own split, or default if it had space.
     private void InsertChild(IndexNode* inner, int at, bool isLast, ref Split split)
     {
         var child = split;
@@ -99,6 +100,7 @@ internal sealed unsafe partial class KeyIndex
 
         if (isLast && at == IndexNode.EntriesMax)
         {
+            // The child sorts after all others. Start a new node, so that ascending inserts produce full nodes.
             var last = memory.NewNode(BlockKind.Inner, _batch);
             last->Values[0] = (ulong)child.Right;
             last->Head.Count = 1;

@@ -66,6 +66,7 @@ internal sealed unsafe partial class KeyIndex(IRecordChunks records, IndexMemory
             return order < 0 ? 0 : leaf->Head.Count;
         }
 
+        // A head is the 8 key bytes after the leaf's prefix. The whole key is read only if the heads are equal.
         var head = IndexNode.HeadOf(key[leaf->Head.PrefixLength..]);
         var low = 0;
         int high = leaf->Head.Count;
@@ -104,6 +105,7 @@ internal sealed unsafe partial class KeyIndex(IRecordChunks records, IndexMemory
             return order < 0 ? 0 : inner->Head.Count - 1;
         }
 
+        // A head is the 8 key bytes after the node's prefix. The search starts at 1, because child 0 has no separator.
         var head = IndexNode.HeadOf(key[inner->Head.PrefixLength..]);
         var low = 1;
         int high = inner->Head.Count;
@@ -162,6 +164,7 @@ internal sealed unsafe partial class KeyIndex(IRecordChunks records, IndexMemory
             return key[..length].SequenceCompareTo(prefix);
         }
 
+        // The key is shorter than the prefix, so it sorts first if they agree up to its end.
         var order = key.SequenceCompareTo(prefix[..key.Length]);
         return order != 0 ? order : -1;
     }

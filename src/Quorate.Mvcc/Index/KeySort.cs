@@ -42,6 +42,7 @@ internal sealed unsafe class KeySort(IRecordChunks records)
             common = FindCommonPrefix(positions, depth, stride: 1);
         }
 
+        // Sort by the next 8 bytes of each key, and then sort each group in which those are equal.
         heads.Sort(positions);
         for (int first = 0, end = 1; first < positions.Length; first = end++)
         {
@@ -52,12 +53,13 @@ internal sealed unsafe class KeySort(IRecordChunks records)
 
             if (end - first > 1)
             {
-                SortAlike(positions[first..end], heads[first..end], common.Length + sizeof(ulong), level + 1);
+                SortTies(positions[first..end], heads[first..end], common.Length + sizeof(ulong), level + 1);
             }
         }
     }
 
-    private void SortAlike(Span<ulong> positions, Span<ulong> heads, int depth, int level)
+    // Sorts keys that are equal up to `depth`: a large group by its next 8 bytes, and any other by whole keys.
+    private void SortTies(Span<ulong> positions, Span<ulong> heads, int depth, int level)
     {
         if (positions.Length > FewCount && level < LevelsMax && AllReach(positions, depth))
         {
@@ -68,7 +70,10 @@ internal sealed unsafe class KeySort(IRecordChunks records)
         positions.Sort(Compare);
         for (var i = positions.Length - 1; i > 0; i--)
         {
-            positions[i] |= KeyAt(positions[i]).SequenceEqual(KeyAt(positions[i - 1])) ? RepeatBit : 0;
+            if (KeyAt(positions[i]).SequenceEqual(KeyAt(positions[i - 1])))
+            {
+                positions[i] |= RepeatBit;
+            }
         }
     }
 

@@ -79,6 +79,7 @@ internal sealed unsafe class RevisionLog(IRecordChunks chunks, int chunkBytes) :
     /// <summary>The last record that is not newer than a revision, or null.</summary>
     public Record* LastAt(long revision)
     {
+        // Count the parts that begin at or before the revision. The record is in the last of them.
         var low = 0;
         var high = Count;
         while (low < high)
@@ -101,6 +102,8 @@ internal sealed unsafe class RevisionLog(IRecordChunks chunks, int chunkBytes) :
 
         var found = FirstOf(low - 1);
         var part = _parts[low - 1];
+
+        // The log's last part is still growing, so its end is that of the chunk.
         var end = (byte*)part.Chunk.Address + (low == Count ? part.Chunk.Used : part.End);
         for (var next = found; next < end && next->ModRevision <= revision; next = (Record*)((byte*)next + next->Bytes))
         {

@@ -46,7 +46,11 @@ internal sealed class CheckpointLoader : IDisposable
         {
             offsets[ordinal] = _index.ValueOffset;
             var row = _index.Next();
-            firstRevision = ordinal == 0 ? row.Version.ModRevision : firstRevision;
+            if (ordinal == 0)
+            {
+                firstRevision = row.Version.ModRevision;
+            }
+
             if (!info.IsDead(ordinal))
             {
                 table.Add(row, firstRow + ordinal);

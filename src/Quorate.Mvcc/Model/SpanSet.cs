@@ -11,6 +11,7 @@ internal sealed class SpanSet
         {
             if (!span.Contains(span.Key.Span))
             {
+                // The span is empty.
                 continue;
             }
 
@@ -20,6 +21,7 @@ internal sealed class SpanSet
             }
             else if (!KeyRange.IsFromKey(last.RangeEnd.Span) && span.Contains(last.RangeEnd.Span))
             {
+                // The span begins inside the last range and ends after it.
                 _ranges[^1] = last with { RangeEnd = span.RangeEnd };
             }
         }
@@ -45,12 +47,14 @@ internal sealed class SpanSet
     /// <summary>The parts of a range that lie in the set, in key order.</summary>
     public IEnumerable<KeySpan> Intersect(KeySpan range)
     {
+        // Begin with the last range that starts at or before the key, because it may extend past it.
         for (var at = Math.Max(0, CountUpTo(range.Key.Span) - 1); at < _ranges.Count; at++)
         {
             var own = _ranges[at];
             var start = KeyRange.Order.Compare(own.Key, range.Key) > 0 ? own.Key : range.Key;
             if (!range.Contains(start.Span))
             {
+                // This range and all later ones begin after the requested one.
                 yield break;
             }
 

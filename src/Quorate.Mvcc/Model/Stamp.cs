@@ -61,6 +61,8 @@ internal readonly ref struct Stamp(long unixMs, AuthorKind kind, ReadOnlySpan<by
     public static Stamp Read(ReadOnlySpan<byte> source)
     {
         var packed = new PackedStamp(BinaryPrimitives.TryReadUInt64LittleEndian(source, out var bits) ? bits : 0);
+
+        // Unless the name is interned, which an encoded one never is, packed.Name is its length in bytes.
         var isValid = packed is { UnixMs: > 0, IsInterned: false } && packed.Kind switch
         {
             AuthorKind.User or AuthorKind.Address => packed.Name <= NameBytesMax,

@@ -98,7 +98,7 @@ internal sealed unsafe class ChangeReader : IDisposable
         for (; !cursor.IsAt(end); cursor.MoveNext())
         {
             var record = reader.LatestAt(cursor.Value);
-            while (--budget >= 0 && record is not null && record->ModRevision >= from)
+            for (budget--; budget >= 0 && record is not null && record->ModRevision >= from; budget--)
             {
                 found.Add((nint)record);
                 var previous = Volatile.Read(ref record->Previous);
@@ -197,8 +197,8 @@ internal sealed unsafe class ChangeReader : IDisposable
         }
 
         // A put that creates a key has no previous version, even if the same revision deleted that key first.
-        var begins = !record->IsTombstone && record->CreateRevision == record->ModRevision;
-        return before is not null && !before->IsTombstone && !begins ? before : null;
+        var createsKey = !record->IsTombstone && record->CreateRevision == record->ModRevision;
+        return before is not null && !before->IsTombstone && !createsKey ? before : null;
     }
 
     private static (long, uint) OrderOf(nint record) =>

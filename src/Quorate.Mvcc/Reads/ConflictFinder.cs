@@ -19,13 +19,19 @@ internal readonly unsafe struct ConflictFinder(
     {
         if (reads.Count == 0 || since == current)
         {
+            // Nothing was read, or nothing has been written since, so there is no conflict.
             return default;
         }
 
-        var limits = floors;
-        if (since > current || reads.Any(read => since < limits.Of(read.Key.Span, read.RangeEnd.Span)))
+        if (since > current)
         {
-            return new ApplyResult { Error = since > current ? ApplyError.FutureRevision : ApplyError.BaseCompacted };
+            return new ApplyResult { Error = ApplyError.FutureRevision };
+        }
+
+        var limits = floors;
+        if (reads.Any(read => since < limits.Of(read.Key.Span, read.RangeEnd.Span)))
+        {
+            return new ApplyResult { Error = ApplyError.BaseCompacted };
         }
 
         var changed = FindLeastChanged(new SpanSet(reads), since.Value);
@@ -61,7 +67,8 @@ internal readonly unsafe struct ConflictFinder(
                     return latest;
                 }
 
-                if (--keysLeft == 0)
+                keysLeft--;
+                if (keysLeft == 0)
                 {
                     return FindInHistory(reads, since);
                 }

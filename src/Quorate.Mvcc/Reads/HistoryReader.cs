@@ -24,8 +24,14 @@ internal readonly struct HistoryReader(ReadView view)
             return bounds.AtOrBefore;
         }
 
-        return root.Floors.FindHighest(key, rangeEnd) is { UnixMs: > 0 } range
-            && root.Tables.Clock.Cap(range.Floor, range.UnixMs) <= unixMs ? range.Floor : null;
+        // The records show no readable revision. Fall back to the highest floor, if its time was saved.
+        if (root.Floors.FindHighest(key, rangeEnd) is not { UnixMs: > 0 } range)
+        {
+            return null;
+        }
+
+        var floorMs = root.Tables.Clock.Cap(range.Floor, range.UnixMs);
+        return floorMs <= unixMs ? range.Floor : null;
     }
 
     /// <summary>

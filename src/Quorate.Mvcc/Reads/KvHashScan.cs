@@ -54,6 +54,7 @@ public sealed class KvHashScan
             var record = _records.Next();
             if (_marker > 0 && (record is null || record->ModRevision >= _marker))
             {
+                // etcd stores the marker of --bump-revision among its records, so hash it once, in revision order.
                 HashRevision(_marker, subRevision: 0, isTombstone: false);
                 _marker = 0;
             }

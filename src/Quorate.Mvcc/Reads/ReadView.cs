@@ -119,6 +119,7 @@ public sealed class ReadView : IDisposable
 
         if (queries is [{ RangeEnd.IsEmpty: true, Revision: <= 0, KeysOnly: false, CountOnly: false } get])
         {
+            // A plain get of one key needs only a lookup, and no probe.
             var record = Reader.Find(get.Key.Span, KvReader.Newest);
             return record is not null && !ValueReader.TryPrefetch(root.Segments, record);
         }
@@ -296,9 +297,10 @@ public sealed class ReadView : IDisposable
         var floors = Root.Floors;
         for (var record = scan.Next(); record is not null; record = scan.Next())
         {
-            if (Record.IsKept(record, floors.Compact)
+            var isInSet = Record.IsKept(record, floors.Compact)
                 ? set.HasFlag(VersionSet.Uncompacted)
-                : set.HasFlag(VersionSet.Retained) && floors.Keeps(record))
+                : set.HasFlag(VersionSet.Retained) && floors.Keeps(record);
+            if (isInSet)
             {
                 var value = reads(record->ModRevision, record->SubRevision) ? values.Read(record) : [];
                 var kv = Record.Show(record, value).ToKeyValue();

@@ -26,10 +26,14 @@ public sealed class RecordAudit
         CompactRevision = view.CompactRevision;
         _last = (ulong)view.Revision.Value;
         _earlier = earlier?.CompactRevision == CompactRevision ? earlier.Marks : HashMarks.None;
+
+        // Choose the revisions at which to sample the hash, by clearing the lowest set bit each time: 13, 12, 8. The
+        // earlier audit's last revision is inserted in order, so that the two audits can be compared there.
         for (var stop = _last; stop > 0; stop &= stop - 1)
         {
             _stops.Push(stop);
-            if (_earlier.Newest < stop && _earlier.Newest > (stop & (stop - 1)))
+            var nextStop = stop & (stop - 1);
+            if (_earlier.Newest < stop && _earlier.Newest > nextStop)
             {
                 _stops.Push(_earlier.Newest);
             }
@@ -93,6 +97,7 @@ public sealed class RecordAudit
             }
         }
 
+        // All records are hashed, so take every remaining sample.
         MarkBelow(ulong.MaxValue);
         return false;
     }

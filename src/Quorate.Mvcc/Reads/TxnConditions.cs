@@ -61,6 +61,8 @@ internal readonly unsafe struct TxnConditions(KvReader reader, Revision current,
 
     private int CompareValue(in CompareReader compare, Record* record)
     {
+        // A test for equality can often avoid the disk: a different length or checksum decides it. The sign of the
+        // result does not matter then.
         if (usesChecksums && compare.Relation is not (CompareRelation.Greater or CompareRelation.Less)
             && !ValueReader.TryReadFromMemory(reader.Segments, record, out _))
         {
@@ -99,18 +101,24 @@ internal readonly unsafe struct TxnConditions(KvReader reader, Revision current,
             return Holds(compare, reader.Find(compare.Key, KvReader.Newest));
         }
 
-        var any = false;
+        var hasKeys = false;
         var (cursor, end) = reader.Seek(compare.Key, compare.RangeEnd);
         for (; !cursor.IsAt(end); cursor.MoveNext())
         {
             var record = reader.VersionAt(cursor.Value, KvReader.Newest);
-            any |= record is not null;
-            if (record is not null && !Holds(compare, record))
+            if (record is null)
+            {
+                continue;
+            }
+
+            hasKeys = true;
+            if (!Holds(compare, record))
             {
                 return false;
             }
         }
 
-        return any || Holds(compare, null);
+        // An empty range is compared like a key that does not exist.
+        return hasKeys || Holds(compare, record: null);
     }
 }

@@ -37,11 +37,17 @@ internal sealed class ValueScrub(long first, long last)
                 return;
             }
 
-            if (record->ModRevision > Next || record->SubRevision >= _nextSubRevision)
+            // The scan restarts at the beginning of a revision, part of which an earlier step may have read.
+            var isUnread = record->ModRevision > Next || record->SubRevision >= _nextSubRevision;
+            if (isUnread)
             {
                 Next = record->ModRevision;
                 _nextSubRevision = record->SubRevision + 1L;
-                read += Record.HeadBytes + (view.Root.Floors.Keeps(record) ? values.Read(record).Length : 0);
+                read += Record.HeadBytes;
+                if (view.Root.Floors.Keeps(record))
+                {
+                    read += values.Read(record).Length;
+                }
             }
         }
     }

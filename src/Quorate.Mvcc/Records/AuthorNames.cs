@@ -35,6 +35,8 @@ internal sealed class AuthorNames
             packed.UnixMs, packed.Kind, packed.IsInterned ? _names[packed.Name] : Record.InlineAuthor(record));
     }
 
+    // Sets _lastId to the id of a name, adding the name if it is new. Returns false if another name has the same hash,
+    // or if the table is full.
     private bool TrySelect(ReadOnlySpan<byte> name)
     {
         var hash = default(StateHash);

@@ -44,11 +44,14 @@ internal readonly record struct HistoryFloors(FloorRange[] Ranges, long Compact)
             return null;
         }
 
-        var at = IndexOf(key);
-        var highest = Ranges[at];
-        while (++at < Ranges.Length && KeyRange.Contains(key, rangeEnd, Ranges[at].Start))
+        var first = IndexOf(key);
+        var highest = Ranges[first];
+        for (var at = first + 1; at < Ranges.Length && KeyRange.Contains(key, rangeEnd, Ranges[at].Start); at++)
         {
-            highest = Ranges[at].Floor > highest.Floor ? Ranges[at] : highest;
+            if (Ranges[at].Floor > highest.Floor)
+            {
+                highest = Ranges[at];
+            }
         }
 
         return highest;

@@ -37,9 +37,15 @@ internal unsafe struct RecordScan(RecordSequence records)
         {
             var middle = (low + high) >> 1;
             var (chunk, start, _) = records.Parts[middle];
-            (low, high) = ((Record*)(chunk.Address + start))->ModRevision < revision
-                ? (middle + 1, high)
-                : (low, middle);
+            var first = (Record*)(chunk.Address + start);
+            if (first->ModRevision < revision)
+            {
+                low = middle + 1;
+            }
+            else
+            {
+                high = middle;
+            }
         }
 
         var scan = new RecordScan(records) { _next = Math.Max(low - 1, 0) };
@@ -48,6 +54,7 @@ internal unsafe struct RecordScan(RecordSequence records)
         {
             if (record->ModRevision >= revision)
             {
+                // Step back, so that the caller's first Next returns this record.
                 scan._at = (byte*)record;
                 break;
             }

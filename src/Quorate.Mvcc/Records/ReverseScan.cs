@@ -38,9 +38,11 @@ internal sealed unsafe class ReverseScan
     /// <summary>The next older record, or null at the end.</summary>
     public Record* Next()
     {
+        // Records can only be walked forward, so push those of one part on a stack, and pop them from there.
         while (_listed.Count == 0 && _partsLeft > 0)
         {
-            var (chunk, start, end) = _records.Parts[--_partsLeft];
+            _partsLeft--;
+            var (chunk, start, end) = _records.Parts[_partsLeft];
             var stop = chunk.Address + (_partsLeft == _records.Count - 1 ? _records.TailEnd : end);
             for (var at = chunk.Address + start; at < stop && IsBeforeEnd(at); at += ((Record*)at)->Bytes)
             {

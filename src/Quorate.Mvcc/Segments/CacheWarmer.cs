@@ -24,11 +24,14 @@ internal static class CacheWarmer
     {
         if (cache.UnusedBytes < 2 * WindowBytes)
         {
+            // Values that were not requested must not evict others.
             return;
         }
 
         var offsets = segment.Offsets;
         var ordinal = segment.OrdinalOf(row);
+
+        // Take the aligned group of RowsMax values, and shrink it to WindowBytes on each side of the value's start.
         var first = ordinal & -RowsMax;
         var end = Math.Min((ordinal | (RowsMax - 1)) + 1, offsets.Length);
         while (offsets[ordinal] - offsets[first] > WindowBytes)
@@ -43,17 +46,22 @@ internal static class CacheWarmer
 
         if (end - first < 2)
         {
+            // A single value is not worth the extra read.
             return;
         }
 
         var buffer = ArrayPool<byte>.Shared.Rent(2 * WindowBytes);
         var bytes = buffer.AsSpan(0, EndOf(end - 1) - offsets[first]);
-        for (var at = segment.File.TryReadResident(offsets[first], bytes) ? first : end; at < end; at++)
+        var isResident = segment.File.TryReadResident(offsets[first], bytes);
+        if (isResident)
         {
-            var neighbor = segment.Rows?[at] ?? segment.FirstRow + at;
-            if (!cache.Contains(neighbor))
+            for (var at = first; at < end; at++)
             {
-                cache.Add(neighbor, bytes[(offsets[at] - offsets[first])..(EndOf(at) - offsets[first])]);
+                var neighbor = segment.Rows?[at] ?? segment.FirstRow + at;
+                if (!cache.Contains(neighbor))
+                {
+                    cache.Add(neighbor, bytes[(offsets[at] - offsets[first])..(EndOf(at) - offsets[first])]);
+                }
             }
         }
 

@@ -8,10 +8,17 @@ internal static class IndexCorrection
     /// </summary>
     public static bool TryCorrect(SegmentInfo info, Span<byte> index)
     {
-        if (index.Length != info.IndexBytes
-            || Crc32CErrors.Find(index.Length, StateFormat.Checksum(0, index) ^ info.IndexChecksum)
-                .FindAll(static error => byte.IsPow2(error.Bits)) is not [var (at, mask)])
+        if (index.Length != info.IndexBytes)
         {
+            return false;
+        }
+
+        var checksumDifference = StateFormat.Checksum(0, index) ^ info.IndexChecksum;
+        var singleBitErrors = Crc32CErrors.Find(index.Length, checksumDifference)
+            .FindAll(static error => byte.IsPow2(error.Bits));
+        if (singleBitErrors is not [var (at, mask)])
+        {
+            // No bit explains the difference, or several do.
             return false;
         }
 
@@ -21,6 +28,7 @@ internal static class IndexCorrection
             return true;
         }
 
+        // It was the wrong bit, so flip it back.
         index[at] ^= mask;
         return false;
     }
@@ -37,6 +45,8 @@ internal static class IndexCorrection
             var row = SegmentRow.Read(index);
             var version = row.Version;
             var position = (version.ModRevision, version.SubRevision);
+
+            // The unsigned comparisons also reject negative numbers.
             if (row.ValueLength < 0 || position.CompareTo(previous) <= 0
                 || (ulong)version.CreateRevision > (ulong)version.ModRevision
                 || (ulong)version.Version > (ulong)version.ModRevision)
@@ -44,8 +54,8 @@ internal static class IndexCorrection
                 return false;
             }
 
-            rows = rows + 1;
-            valuesEnd = valuesEnd + row.ValueLength;
+            rows++;
+            valuesEnd += row.ValueLength;
             previous = position;
             index = index[row.Length..];
         }

@@ -51,7 +51,9 @@ internal struct SegmentReader(int readAheadBytes) : IDisposable
             return copy;
         }
 
-        if (_loaded.File != file || offset < _loaded.Start || offset + length > _loaded.Start + _loaded.Length)
+        var isBuffered = _loaded.File == file
+            && offset >= _loaded.Start && offset + length <= _loaded.Start + _loaded.Length;
+        if (!isBuffered)
         {
             var read = file.Read(offset, Borrow(Math.Max(length, readAheadBytes)));
             _loaded = (file, offset, read);

@@ -43,9 +43,11 @@ internal sealed class SegmentWriter(StateMachineOptions options, Action<Segment>
 
         if (_file is null)
         {
-            _created.Add(_file = options.Store!.Create());
+            _file = options.Store!.Create();
+            _created.Add(_file);
             SegmentInfo.Magic.CopyTo(_values.Append(SegmentInfo.Magic.Length));
-            (_valuesEnd, _firstRevision) = (SegmentInfo.Magic.Length, row.Version.ModRevision);
+            _valuesEnd = SegmentInfo.Magic.Length;
+            _firstRevision = row.Version.ModRevision;
         }
 
         _offsets.Add(_valuesEnd);
@@ -59,7 +61,8 @@ internal sealed class SegmentWriter(StateMachineOptions options, Action<Segment>
 
         _linked = (link?.Path ?? _linked.Path, _linked.Bytes + (isLinked ? value.Length : 0));
         _valuesEnd += value.Length;
-        if (_valuesEnd - _linked.Bytes + _index.Length >= options.SegmentBytes)
+        var unlinkedBytes = _valuesEnd - _linked.Bytes + _index.Length;
+        if (unlinkedBytes >= options.SegmentBytes)
         {
             Seal();
         }

@@ -53,6 +53,7 @@ internal sealed unsafe class ValueReader : IDisposable
         if (segments is null || length == 0 || record->Row >= segments.TailStart
             || segments.Cache.Contains(record->Row))
         {
+            // The value is in memory: there are no files, or it is empty, not yet in a checkpoint, or cached.
             return true;
         }
 

@@ -93,6 +93,7 @@ internal sealed class FrameReader(FrameReader.IRows rows)
         _ => throw new StateFormatException("The snapshot has unexpected data after its end."),
     };
 
+    // Returns the number of bytes consumed, or 0 if more are needed.
     private int TakeHead(ReadOnlySpan<byte> bytes)
     {
         var magic = StateFormat.Magic;
@@ -137,6 +138,7 @@ internal sealed class FrameReader(FrameReader.IRows rows)
         return Consume(bytes[..length], Stage.Row);
     }
 
+    // Returns the number of bytes consumed, or 0 if more are needed. A row length of 0 ends the table.
     private int TakeRow(ReadOnlySpan<byte> bytes)
     {
         if (bytes.Length < sizeof(uint))

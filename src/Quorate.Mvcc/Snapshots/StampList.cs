@@ -67,7 +67,11 @@ internal static class StampList
                 break;
             }
 
-            last = floors.Keeps(record) ? record : last;
+            if (floors.Keeps(record))
+            {
+                last = record;
+            }
+
             scan = ahead;
         }
 
@@ -76,6 +80,7 @@ internal static class StampList
             return null;
         }
 
+        // If the revision's final change is not among the kept records, the number of changes is saved as 0: unknown.
         var changes = last->EndsRevision ? last->SubRevision + 1 : 0;
         return new SavedStamp(last->ModRevision, changes, root.StampOf(last).ToBytes());
     }

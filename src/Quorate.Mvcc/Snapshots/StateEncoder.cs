@@ -35,7 +35,8 @@ internal sealed class StateEncoder(
                 _stage = Stage.Records;
                 return true;
             case Stage.Records:
-                if (versions?.Invoke(_writer, target, bytesMax) != true)
+                var hasMoreVersions = versions?.Invoke(_writer, target, bytesMax) ?? false;
+                if (!hasMoreVersions)
                 {
                     _writer.EndTable(target);
                     _stage = Stage.Tables;
@@ -43,7 +44,8 @@ internal sealed class StateEncoder(
 
                 return true;
             case Stage.Tables:
-                if (!WriteTables(target, bytesMax))
+                var hasMoreTables = WriteTables(target, bytesMax);
+                if (!hasMoreTables)
                 {
                     _writer.End(target);
                     _stage = Stage.Done;
@@ -80,6 +82,7 @@ internal sealed class StateEncoder(
 
             for (; _row < table.Rows; _row++)
             {
+                // Never stop before the first row, or the next call would begin the table again.
                 if (_row > 0 && written >= bytesMax)
                 {
                     return true;

@@ -39,7 +39,8 @@ internal sealed class StateTableOrder(ReplicatedTables tables)
                 $"The table '{name}' has version {version}; this node supports only version {known}.");
         }
 
-        if (place <= _place || (_place < 0 && place != MetaPlace))
+        var isFirstTable = _place < 0;
+        if (place <= _place || (isFirstTable && place != MetaPlace))
         {
             throw new StateFormatException($"The table '{name}' is out of order in the snapshot.");
         }

@@ -29,6 +29,7 @@ internal sealed unsafe class DroppedBytes
             }
         }
 
+        // Merge the overlapping intervals of revisions, so that a scan visits each record once.
         foreach (var (_, _, low, high) in _raised.OrderBy(static range => range.From))
         {
             if (_revisions is [.., var last] && low <= last.Last)
@@ -61,7 +62,8 @@ internal sealed unsafe class DroppedBytes
                 var record = _reader.LatestAt(key.Value);
                 for (; record is not null; record = _reader.Previous(record, from))
                 {
-                    if (--versionsMax < 0)
+                    versionsMax--;
+                    if (versionsMax < 0)
                     {
                         return null;
                     }

@@ -319,6 +319,8 @@ internal sealed unsafe class KvTable : IVersionSink, IDisposable
         return before;
     }
 
+    // Updates the totals for a new record, which replaces the key's previous version. Log.Doubt notes the records that
+    // a later compaction may free.
     private void Count(Record* record, ulong position)
     {
         var before = record->Previous == 0 ? null : Log.Chunks.At(record->Previous);

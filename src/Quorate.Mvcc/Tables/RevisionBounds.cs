@@ -19,7 +19,7 @@ internal readonly record struct RevisionBounds(long AtOrBefore, long After, long
     /// </summary>
     public static unsafe RevisionBounds Find(StoreRoot root, long unixMs)
     {
-        var found = new RevisionBounds(0, root.Revision.Value + 1, 0);
+        var found = new RevisionBounds(AtOrBefore: 0, After: root.Revision.Value + 1, AfterMs: 0);
         var low = Revision.Empty.Value;
         var high = found.After;
         while (low < high)
@@ -48,8 +48,8 @@ internal readonly record struct RevisionBounds(long AtOrBefore, long After, long
         // If the time is before the first write, or at or after the last write, the store was then at After - 1. The
         // search can miss that revision, because it finds only revisions with a record. The empty store's revision has
         // none, and neither does one set by --bump-revision.
-        return found.After == Revision.Empty.Next.Value || (root.LastStampMs > 0 && unixMs >= root.LastStampMs)
-            ? found with { AtOrBefore = found.After - 1 }
-            : found;
+        var isBeforeFirstWrite = found.After == Revision.Empty.Next.Value;
+        var isSinceLastWrite = root.LastStampMs > 0 && unixMs >= root.LastStampMs;
+        return isBeforeFirstWrite || isSinceLastWrite ? found with { AtOrBefore = found.After - 1 } : found;
     }
 }

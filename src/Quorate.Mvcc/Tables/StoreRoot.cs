@@ -62,6 +62,7 @@ internal sealed record StoreRoot
             return this;
         }
 
+        // If a key is listed twice, its highest floor wins.
         var targets = new SortedDictionary<ReadOnlyMemory<byte>, long>(KeyRange.Order);
         foreach (var key in keys.OrderBy(static key => key.Floor))
         {
@@ -70,7 +71,10 @@ internal sealed record StoreRoot
 
         var old = Floors;
         var highest = new Revision(targets.Values.Max());
-        var ranges = old.SplitAt(keys.SelectMany(static key => (byte[][])[key.Start, [.. key.Start, 0]])).Select(
+
+        // Give each key a range of its own, [key, key + "\0"), and raise the floors of only those ranges.
+        var bounds = keys.SelectMany(static key => (byte[][])[key.Start, [.. key.Start, 0]]);
+        var ranges = old.SplitAt(bounds).Select(
             start => targets.TryGetValue(start, out var floor) && floor > old.Of(start)
                 ? new FloorRange(start, floor, UnixMs: 0)
                 : new FloorRange(start, old.Of(start), old.FindHighest(start, [])?.UnixMs ?? 0));

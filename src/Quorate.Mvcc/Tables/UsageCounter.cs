@@ -57,13 +57,21 @@ internal sealed unsafe class UsageCounter
         }
 
         var change = PrefixUsage.Of(record) - PrefixUsage.Of(before);
+
+        // The previous version still takes space, but now as history.
         var growth = PrefixSpace.Of(record)
             + (before is null ? default : PrefixSpace.OfOld(before->KeyLength, before->Cost) - PrefixSpace.Of(before));
         for (var at = _policies.Innermost(Record.Key(record)); at >= 0; at = _policies.Parent(at))
         {
             _usage[at] += change;
             _space[at] += growth;
-            _frozen = change == default ? _frozen : default;
+
+            // Discard the cached immutable copies that are now out of date.
+            if (change != default)
+            {
+                _frozen = default;
+            }
+
             _frozenSpace = default;
         }
     }
@@ -109,9 +117,9 @@ internal sealed unsafe class UsageCounter
             var floor = floors.Of(Record.Key(record));
             usage += PrefixUsage.Of(record);
             space += Record.IsKept(record, floor) ? PrefixSpace.Of(record) : default;
-            while ((record = keys.Previous(record, floor)) is not null)
+            for (var old = keys.Previous(record, floor); old is not null; old = keys.Previous(old, floor))
             {
-                space += Record.IsKept(record, floor) ? PrefixSpace.OfOld(record->KeyLength, record->Cost) : default;
+                space += Record.IsKept(old, floor) ? PrefixSpace.OfOld(old->KeyLength, old->Cost) : default;
             }
         }
 

@@ -75,7 +75,8 @@ internal sealed class AuthRole : INamed
         {
             if (rangeEnd.SequenceEqual(_permissions[at].RangeEnd))
             {
-                (kept, bytes) = (kept.RemoveAt(at), bytes - _permissions[at].Bytes);
+                kept = kept.RemoveAt(at);
+                bytes -= _permissions[at].Bytes;
             }
         }
 

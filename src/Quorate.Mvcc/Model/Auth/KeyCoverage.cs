@@ -49,13 +49,27 @@ internal sealed class KeyCoverage
         : KeyRange.IsFromKey(permission.RangeEnd) ? null
         : permission.RangeEnd;
 
+    // Ranges arrive in the order of their starts, so only the last one can overlap. A null end means no upper bound.
     private void Add(byte[] start, byte[]? end)
     {
-        if (_ranges is not [.., var last] || (last.End is not null && start.AsSpan().SequenceCompareTo(last.End) > 0))
+        if (_ranges is not [.., var last])
+        {
+            _ranges.Add((start, end));
+            return;
+        }
+
+        if (last.End is null)
+        {
+            // The last range already covers every later key.
+            return;
+        }
+
+        var leavesGap = start.AsSpan().SequenceCompareTo(last.End) > 0;
+        if (leavesGap)
         {
             _ranges.Add((start, end));
         }
-        else if (last.End is not null && (end is null || end.AsSpan().SequenceCompareTo(last.End) > 0))
+        else if (end is null || end.AsSpan().SequenceCompareTo(last.End) > 0)
         {
             _ranges[^1] = (last.Start, end);
         }

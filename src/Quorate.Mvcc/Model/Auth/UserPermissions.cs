@@ -50,9 +50,14 @@ internal sealed class UserPermissions
     /// </summary>
     public bool CoversLease(KeyAccess access, LeaseKeys.Version leased, long lease)
     {
+        if (IsRoot)
+        {
+            return true;
+        }
+
         // Once a key is found in a permitted range, skip the lease's other keys in that range. This keeps the check
-        // cheap for a lease with many keys.
-        byte[]? from = IsRoot ? null : [];
+        // cheap for a lease with many keys. `from` becomes null after a range that has no upper bound.
+        byte[]? from = [];
         while (from is not null && leased.FindFirst(lease, from) is { } key)
         {
             if (!TryFind(access, key, out from))
@@ -75,6 +80,8 @@ internal sealed class UserPermissions
             return true;
         }
 
+        // Several permissions may cover the range together. Follow them, each from the end of the one before, until one
+        // reaches the range's end or has no upper bound (null).
         for (; TryFind(access, key, out var end); key = end)
         {
             if (end is null || (!KeyRange.IsFromKey(rangeEnd) && rangeEnd.SequenceCompareTo(end) <= 0))

@@ -51,6 +51,7 @@ internal unsafe struct CompareCost
 
     private void Add(Command command, in KvReader reader)
     {
+        // A commit's conditions cost the same as a transaction that has only compares.
         var txn = command as TxnCommand ?? new TxnCommand((command as CommitCommand)?.Conditions ?? [], [], []);
         foreach (var compare in txn.Compares.Where(DependsOnStore))
         {
@@ -89,13 +90,15 @@ internal unsafe struct CompareCost
                 || (reader.Segments is not null && record->Checksum != checksum);
             if (differs && compare.Relation == CompareRelation.Equal)
             {
+                // The compare fails at this key, so apply reads no further.
                 return;
             }
 
-            if (!differs || compare.Relation != CompareRelation.NotEqual)
+            var isDecidedWithoutReading = differs && compare.Relation == CompareRelation.NotEqual;
+            if (!isDecidedWithoutReading)
             {
-                _values = _values + 1;
-                _bytes = _bytes + record->ValueLength;
+                _values++;
+                _bytes += record->ValueLength;
             }
         }
     }

@@ -14,7 +14,9 @@ internal static class RangeCost
         var bytes = 0L;
         foreach (var query in queries)
         {
-            var limit = query.Limit > 0 ? query.Limit : long.MaxValue;
+            var resultsLeft = query.Limit > 0 ? query.Limit : long.MaxValue;
+
+            // A query that counts, filters or sorts may visit its whole range, whatever its limit.
             var stopsAtLimit = query is { NoCount: true, CountOnly: false, Filters: false, OrderBy: SortTarget.Key };
             var (place, end) = reader.Seek(query.Key.Span, query.RangeEnd.Span);
             if (!stopsAtLimit && HasMoreEntries(place, end, KeysMax - keys))
@@ -22,15 +24,20 @@ internal static class RangeCost
                 return true;
             }
 
-            for (; !place.IsAt(end) && (limit > 0 || !stopsAtLimit); place.MoveNext())
+            for (; !place.IsAt(end) && (resultsLeft > 0 || !stopsAtLimit); place.MoveNext())
             {
                 var record = reader.VersionAt(place.Value, KvReader.Newest);
-                if (record is not null && limit-- > 0 && !query.CountOnly)
+                if (record is not null && resultsLeft > 0)
                 {
-                    bytes += query.KeysOnly ? Record.Key(record).Length : record->Cost;
+                    resultsLeft--;
+                    if (!query.CountOnly)
+                    {
+                        bytes += query.KeysOnly ? Record.Key(record).Length : record->Cost;
+                    }
                 }
 
-                if (++keys > KeysMax || bytes > BytesMax)
+                keys++;
+                if (keys > KeysMax || bytes > BytesMax)
                 {
                     return true;
                 }

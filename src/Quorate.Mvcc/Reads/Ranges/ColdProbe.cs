@@ -28,6 +28,7 @@ internal sealed class ColdProbe : IRangeSink
             return;
         }
 
+        // Sorting by value reads every value of the range, so assume that it needs the disk.
         IsCold = query.OrderBy == SortTarget.Value && !query.RangeEnd.IsEmpty;
         if (!IsCold && !query.KeysOnly)
         {

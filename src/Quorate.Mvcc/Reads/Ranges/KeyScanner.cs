@@ -34,7 +34,10 @@ internal sealed class KeyScanner(ReadView view, SpanSet scope, long entriesMax)
             for (; !place.IsAt(end); place.MoveNext())
             {
                 var record = _reader.VersionAt(place.Value, KvReader.Newest);
-                if (_scanned++ >= entriesMax || (record is not null && !sink.TryTake(Show(record, sink, values))))
+                var isOverLimit = _scanned >= entriesMax;
+                _scanned++;
+                var isSinkFull = !isOverLimit && record is not null && !sink.TryTake(Show(record, sink, values));
+                if (isOverLimit || isSinkFull)
                 {
                     var key = Record.Key(_reader.LatestAt(place.Value));
                     var below = previous == 0 ? range.Key.Span : Record.Key(_reader.LatestAt(previous));

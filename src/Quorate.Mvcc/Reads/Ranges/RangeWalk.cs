@@ -116,9 +116,16 @@ internal unsafe ref struct RangeWalk(KvReader reader, RangeQuery query, long rev
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private bool Visit(Record* record)
     {
-        if (record is null || !Passes(record) || TryTake(record))
+        if (record is null)
         {
-            _seen = record is null ? _seen : record;
+            // The key does not exist at this revision.
+            return true;
+        }
+
+        var isFilteredOut = !Passes(record);
+        if (isFilteredOut || TryTake(record))
+        {
+            _seen = record;
             return true;
         }
 
@@ -211,7 +218,13 @@ internal unsafe ref struct RangeWalk(KvReader reader, RangeQuery query, long rev
         for (; !place.IsAt(end); place.MoveNext())
         {
             var record = reader.VersionAt(place.Value, revision);
-            if (record is null || !Passes(record) || (first is not null && found.Compare(record, first) < 0))
+            if (record is null || !Passes(record))
+            {
+                continue;
+            }
+
+            var isBeforeCursor = first is not null && found.Compare(record, first) < 0;
+            if (isBeforeCursor)
             {
                 continue;
             }

@@ -48,9 +48,15 @@ internal static unsafe class ResidentGet
         if (!ValueReader.TryReadFromMemory(reader.Segments, record, out value))
         {
             Span<byte> copy = stackalloc byte[Math.Min(record->ValueLength, ValueBytesMax)];
-            if (copy.Length < record->ValueLength || !ValueReader.TryReadResident(reader.Segments!, record, copy))
+            if (copy.Length < record->ValueLength)
             {
-                miss = copy.Length < record->ValueLength ? Miss.Large : Miss.Cold;
+                miss = Miss.Large;
+                return null;
+            }
+
+            if (!ValueReader.TryReadResident(reader.Segments!, record, copy))
+            {
+                miss = Miss.Cold;
                 return null;
             }
 
@@ -73,8 +79,23 @@ internal static unsafe class ResidentGet
     {
         var reader = view.Reader;
         var record = reader.Find(key, KvReader.Newest);
-        miss = record is not null && record->ValueLength > ValueBytesMax ? Miss.Large : Miss.Cold;
-        kv = record is null || miss == Miss.Large ? null : new PinnedVersion(reader.Segments, record).TryCopy();
-        return record is null || kv is not null;
+
+        // `miss` has a meaning only if the result is false.
+        miss = Miss.Cold;
+        if (record is null)
+        {
+            kv = null;
+            return true;
+        }
+
+        if (record->ValueLength > ValueBytesMax)
+        {
+            miss = Miss.Large;
+            kv = null;
+            return false;
+        }
+
+        kv = new PinnedVersion(reader.Segments, record).TryCopy();
+        return kv is not null;
     }
 }

@@ -78,6 +78,7 @@ public sealed class AlarmTable : ReplicatedTable
     /// <inheritdoc/>
     internal override ReplicatedTable Apply(ReadOnlySpan<byte> body, out ApplyError error)
     {
+        // The body is one byte, 1 to raise the alarm or 0 to clear it, followed by the alarm's row.
         error = ApplyError.None;
         if (body.Length != CommandFormat.AlarmBytes || body[0] > 1 || !TryRead(body[1..], out var row))
         {
@@ -98,10 +99,13 @@ public sealed class AlarmTable : ReplicatedTable
             return new AlarmTable(others);
         }
 
-        error = others.Length < AlarmsMax ? ApplyError.None : ApplyError.TooManyMembers;
-        return error == ApplyError.None
-            ? new AlarmTable([.. others.Append(row).OrderBy(static each => each.Order)])
-            : this;
+        if (others.Length >= AlarmsMax)
+        {
+            error = ApplyError.TooManyMembers;
+            return this;
+        }
+
+        return new AlarmTable([.. others.Append(row).OrderBy(static each => each.Order)]);
     }
 
     private static bool TryRead(ReadOnlySpan<byte> bytes, out Row row)

@@ -112,7 +112,12 @@ internal sealed partial class AuthTable
         }
 
         var hash = user.NoPassword ? [] : passwordHash.ToArray();
-        return hash.Length > AuthLimits.PasswordHashBytesMax ? ApplyError.PasswordHashTooLong : new AuthTable(this)
+        if (hash.Length > AuthLimits.PasswordHashBytesMax)
+        {
+            return ApplyError.PasswordHashTooLong;
+        }
+
+        return new AuthTable(this)
         {
             Revision = Revision + 1,
             Users = Users.With(user with { PasswordHash = hash, PasswordRevision = Revision + 1 }),

@@ -41,6 +41,7 @@ internal sealed partial class AuthTable
             _ => throw StateFormatException.Broken(Name, "has only complete rows of a known type"),
         };
 
+    // The rows are in this order: one for the state, then the roles, the users and the tokens.
     private object RowAt(int row) =>
         row == 0 ? new AuthStateRow(IsEnabled, Revision)
         : row <= Roles.Count ? Roles[row - 1]

@@ -76,7 +76,12 @@ public sealed class ClaimTable : ReplicatedTable
     {
         foreach (var (terms, _) in _reservations)
         {
-            for (var i = 0; terms.TransactionId != writer && i < terms.Spans.Count; i++)
+            if (terms.TransactionId == writer)
+            {
+                continue;
+            }
+
+            for (var i = 0; i < terms.Spans.Count; i++)
             {
                 if (terms.Spans[i].Overlaps(key, rangeEnd))
                 {
@@ -110,9 +115,8 @@ public sealed class ClaimTable : ReplicatedTable
     {
         table = this;
         var terms = claim.Terms;
-        var (claims, max) = terms.IsPin
-            ? (_pins, TransactionLimits.PinsMax)
-            : (_reservations, TransactionLimits.ReservationsMax);
+        var claims = terms.IsPin ? _pins : _reservations;
+        var max = terms.IsPin ? TransactionLimits.PinsMax : TransactionLimits.ReservationsMax;
         if (IsAnyReserved(terms.Spans, terms.TransactionId))
         {
             return ApplyError.Reserved;

@@ -79,7 +79,9 @@ internal sealed class FloorTable : ReplicatedTable
             }
         }
 
-        return merged.TrueForAll(range => range.Floor == compact.Value)
+        // If all keys are compacted to the store's compact revision, no ranges need to be stored.
+        var isUniform = merged.TrueForAll(range => range.Floor == compact.Value);
+        return isUniform
             ? new FloorTable([], lastCompaction: 0, ClockMs, Purges)
             : new FloorTable([.. merged], lastCompaction.Value, ClockMs, Purges);
     }
@@ -113,11 +115,13 @@ internal sealed class FloorTable : ReplicatedTable
 
     internal override ReplicatedTable WithRow(ReadOnlySpan<byte> row, in StateLimits limits)
     {
-        Require(this == Empty ? row.Length == HeadBytes : row.Length >= RangeBytes, "has rows with all fields");
+        // The first row has the table's own fields. Each later row is one range.
+        var isFirstRow = this == Empty;
+        Require(isFirstRow ? row.Length == HeadBytes : row.Length >= RangeBytes, "has rows with all fields");
         var revision = BinaryPrimitives.ReadInt64LittleEndian(row);
         var unixMs = BinaryPrimitives.ReadInt64LittleEndian(row[8..]);
         Require(revision >= Revision.NeverCompacted.Value && unixMs >= 0, "has valid revisions and times");
-        if (this == Empty)
+        if (isFirstRow)
         {
             return new FloorTable([], revision, unixMs, BinaryPrimitives.ReadInt64LittleEndian(row[16..]));
         }

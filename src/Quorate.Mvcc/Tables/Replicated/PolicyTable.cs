@@ -163,6 +163,8 @@ internal sealed class PolicyTable : ReplicatedTable
         return table;
     }
 
+    // `at` is the result of a binary search: the policy's index, or the complement of where to insert it. An empty
+    // policy is removed instead of stored.
     private static ImmutableArray<T> Store<T>(ImmutableArray<T> policies, int at, T policy, bool isEmpty)
     {
         if (at >= 0)
