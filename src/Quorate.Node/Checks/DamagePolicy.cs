@@ -30,6 +30,8 @@ internal sealed class DamagePolicy(GroupContext context, CoreView core, ValueRep
             return null;
         }
 
+        // Withdraw only after the cluster has been healthy without this member for a while. The wait differs for each
+        // voter, so that several damaged ones do not withdraw together.
         _dispensableRounds = cluster.IsSoundWithout(context.Self) ? _dispensableRounds + 1 : 0;
         var voters = core.Config.Config.Voters.ToArray();
         var rank = 1 + Math.Max(0, Array.IndexOf(voters, context.Self));

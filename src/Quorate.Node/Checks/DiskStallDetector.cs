@@ -39,11 +39,13 @@ internal sealed class DiskStallDetector(
         }
 
         var waitingTicks = context.Clock.Now - _flowedAt;
+
+        // A large write is allowed more time, so its wait is scaled down.
         WaitingTicks = waitingTicks / (1 + (log.WritingBytes / BytesPerTimeout));
         IsBlocked = log.NoSpace || 2 * waitingTicks > context.Options.ElectionTicks;
 
         // If the leader's disk hangs too, as when members share a disk, there is no better member for clients.
-        var isLeftBehind = leader is not (null or { Candidacy.IsYielding: true })
+        var isLeftBehind = leader is not null && leader.Candidacy is not { IsYielding: true }
             && LogIndex.Max(leader.Applied.Index, raft.Commit) > raft.Persisted;
         if (log.NoSpace || !IsBlocked || !isLeftBehind)
         {

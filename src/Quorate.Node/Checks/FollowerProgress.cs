@@ -13,7 +13,7 @@ internal sealed class FollowerProgress(int silenceTicks)
     private const int RememberedSilences = 5;
 
     private readonly LagTimer _lag = new(StallDetector.PatienceTicks(silenceTicks));
-    private LinkFailures _seen;
+    private LinkFailures _failuresSeen;
     private int _lost, _timeouts;
     private LogIndex _match;
     private long _movedAt, _timedOutAt;
@@ -21,7 +21,7 @@ internal sealed class FollowerProgress(int silenceTicks)
     /// <summary>Starts over, because the follower has not responded or this member has just become leader.</summary>
     public void Reset(LinkFailures failures, long now)
     {
-        _seen = failures;
+        _failuresSeen = failures;
         _lost = 0;
         _timeouts = 0;
         _movedAt = now;
@@ -31,7 +31,8 @@ internal sealed class FollowerProgress(int silenceTicks)
     /// <summary>Returns why the follower is stalled, or null.</summary>
     public StallCause? Update(in FollowerStatus follower, RaftStatus leader, LinkFailures failures, long now)
     {
-        _lost += failures.Lost - _seen.Lost;
+        // Lost connections count only while the follower is behind and makes no progress.
+        _lost += failures.Lost - _failuresSeen.Lost;
         if (follower.Match > _match || follower.Match >= leader.Last.Index)
         {
             _lost = 0;
@@ -44,13 +45,13 @@ internal sealed class FollowerProgress(int silenceTicks)
             _timeouts = 0;
         }
 
-        if (failures.TimedOut > _seen.TimedOut)
+        if (failures.TimedOut > _failuresSeen.TimedOut)
         {
             _timeouts++;
             _timedOutAt = now;
         }
 
-        _seen = failures;
+        _failuresSeen = failures;
         var isBehind = _lag.Update(follower.Match, leader.Commit, now);
         var waitedTicks = now - _movedAt;
         if (_lost >= FailuresMin && waitedTicks >= silenceTicks)
@@ -69,6 +70,7 @@ internal sealed class FollowerProgress(int silenceTicks)
             return StallCause.Behind;
         }
 
+        // Replication works, so the timeouts affect only what the follower sends: its forwarded requests.
         return keepsTimingOut ? StallCause.Forwarding : null;
     }
 }

@@ -24,6 +24,9 @@ internal sealed class HealthMonitor(
     GroupContext context, CoreView core, StateInUse state, Scrubber scrubber, ValueRepairer repairer, GroupLink link,
     EntryId lastHeld, ILogger logger)
 {
+    // Special values of _extraTick.
+    private const long Immediately = 0, Never = long.MaxValue;
+
     private const int RoundsRemembered = 6;
     private readonly int _roundTicks = Math.Max(1, context.Options.ElectionTicks / 2);
     private readonly List<(Vitals Vitals, long Tick)> _reports = [];
@@ -35,7 +38,7 @@ internal sealed class HealthMonitor(
 
     // The tick of an extra round of checks. Writes can use up the disk reserve between two regular rounds, so a report
     // of low disk space schedules one immediately.
-    private long _extraTick = long.MaxValue;
+    private long _extraTick = Never;
     private bool _wasShortOfSpace;
     private bool _isRepairAsked;
     private volatile string? _corruption;
@@ -72,14 +75,16 @@ internal sealed class HealthMonitor(
     public void OnVitals(Vitals vitals)
     {
         var before = VitalsOf(vitals.Member);
-        if (core.Leader == context.Self && vitals.WantsCompaction)
+        var leads = core.Leader == context.Self;
+        var isNewlyShortOfSpace = vitals.IsShortOfSpace && before is not { IsShortOfSpace: true };
+        if (leads && vitals.WantsCompaction)
         {
             Space.OnAsked(vitals.Member);
-            _extraTick = 0;
+            _extraTick = Immediately;
         }
-        else if (core.Leader == context.Self && vitals.IsShortOfSpace && before is not { IsShortOfSpace: true })
+        else if (leads && isNewlyShortOfSpace)
         {
-            _extraTick = 0;
+            _extraTick = Immediately;
         }
 
         _reports.RemoveAll(known => known.Vitals.Member == vitals.Member);
@@ -127,6 +132,7 @@ internal sealed class HealthMonitor(
             return;
         }
 
+        // Between two regular rounds, an extra one runs only if there is something new to report or act on.
         if (isExtra && !hasNews && !Preference.HasNews && !Progress.HasNews)
         {
             return;
@@ -137,15 +143,17 @@ internal sealed class HealthMonitor(
             _nextTick = now + _roundTicks;
         }
 
-        (_extraTick, _wasShortOfSpace) = (long.MaxValue, Space.Disk.IsShort);
+        _extraTick = Never;
+        _wasShortOfSpace = Space.Disk.IsShort;
         var config = core.Config.Config;
         _reports.RemoveAll(known =>
             now - known.Tick > RoundsRemembered * _roundTicks || !config.Contains(known.Vitals.Member));
         using var view = state.OpenView();
         var own = ComputeVitals(view);
         var cluster = new ClusterVitals(config, [own, .. _reports.Select(static known => known.Vitals)]);
-        if (_corruption is null && !isExtra
-            && (scrubber.Change ?? cluster.FindOutvoted(own) ?? _damage.Check(cluster)) is { } finding)
+        var checksForCorruption = _corruption is null && !isExtra;
+        var finding = checksForCorruption ? FindCorruption(cluster, own) : null;
+        if (finding is not null)
         {
             _corruption = finding;
             own = ComputeVitals(view);
@@ -204,6 +212,10 @@ internal sealed class HealthMonitor(
             Records = audit?.Marks ?? HashMarks.None,
         };
     }
+
+    // Returns a description of this member's corruption, or null. DamagePolicy counts each call as one round.
+    private string? FindCorruption(ClusterVitals cluster, Vitals own) =>
+        scrubber.Change ?? cluster.FindOutvoted(own) ?? _damage.Check(cluster);
 
     // Sends this member's health report to each connected peer. AllowsRepair in the report permits a corrupt peer to
     // discard its state. The permission is withheld while an alarm needs an operator's decision.

@@ -23,6 +23,9 @@ internal sealed class LeaderPreference(
     private readonly List<Candidate> _peers = [];
     private volatile (NodeId Member, int Priority)[] _priorities = [];
     private (NodeId Id, long Since) _leader;
+
+    // The last transfer to this member. It is active if an operator asked for it, and then suspends automatic
+    // transfers.
     private (NodeId From, Term Term, long Since, bool IsActive) _hold;
     private (bool IsReady, bool IsYielding) _own, _reported;
     private Candidate? _target;
@@ -54,10 +57,12 @@ internal sealed class LeaderPreference(
         _peers.RemoveAll(known => !core.Config.Config.Contains(known.Id));
         if (Find(vitals.Member) is not { } peer)
         {
-            _peers.Add(peer = new Candidate(vitals.Member));
+            peer = new Candidate(vitals.Member);
+            _peers.Add(peer);
         }
 
-        (peer.Report, peer.ReportedAt) = (vitals.Candidacy, Now);
+        peer.Report = vitals.Candidacy;
+        peer.ReportedAt = Now;
         _priorities = [.. _peers.Select(static known => (known.Id, known.Priority))];
 
         // The request to take over uses another connection, and can overtake the report that gives its reason.
@@ -83,8 +88,10 @@ internal sealed class LeaderPreference(
     /// <summary>Called after the core has processed a leader's request to take over.</summary>
     public void OnTimeoutNow(Message.TimeoutNow order)
     {
-        if (core.Leader == NodeId.None && core.Term > order.Term && order.Term > _hold.Term)
+        var hasStartedElection = core.Leader == NodeId.None && core.Term > order.Term;
+        if (hasStartedElection && order.Term > _hold.Term)
         {
+            // A leader that transfers leadership by its own decision reports that it is yielding.
             var isByOperator = Find(order.From)?.Report is not { IsYielding: true };
             _hold = (order.From, order.Term, Now, isByOperator);
         }
@@ -150,7 +157,12 @@ internal sealed class LeaderPreference(
 
         if (_target is not null && core.TransferTarget != _target.Id)
         {
-            _target.Failures += leader == _target.Id ? 0 : 1;
+            // The transfer has ended. It failed unless its target now leads.
+            if (leader != _target.Id)
+            {
+                _target.Failures++;
+            }
+
             _target = null;
         }
 
@@ -159,19 +171,29 @@ internal sealed class LeaderPreference(
             var priority = leader == context.Self ? context.Options.LeaderPriority : Find(leader)?.Priority ?? 0;
             if (Find(_leader.Id) is { } previous && previous.Priority > priority)
             {
-                previous.Failures = Now - _leader.Since >= Ticks(ProvenElections) ? 1 : previous.Failures + 1;
+                // Losing leadership to a lower priority is a failure. Leading for long enough cancels the earlier ones.
+                var hasLedLong = Now - _leader.Since >= Ticks(ProvenElections);
+                previous.Failures = hasLedLong ? 1 : previous.Failures + 1;
             }
 
             _leader = (leader, Now);
         }
 
-        _hold.IsActive &= leader == context.Self && Now - _hold.Since < Ticks(HoldElections);
+        if (leader != context.Self || Now - _hold.Since >= Ticks(HoldElections))
+        {
+            _hold.IsActive = false;
+        }
     }
 
     private bool IsEligible(Candidate peer)
     {
-        if (!Leads || peer.Report is not { IsReady: true } report
-            || Now - peer.ReportedAt > Ticks(2) || !link.IsUp(peer.Id) || !core.Config.Config.Voters.Contains(peer.Id))
+        if (!Leads || peer.Report is not { IsReady: true } report)
+        {
+            return false;
+        }
+
+        var isReportStale = Now - peer.ReportedAt > Ticks(2);
+        if (isReportStale || !link.IsUp(peer.Id) || !core.Config.Config.Voters.Contains(peer.Id))
         {
             return false;
         }
@@ -202,8 +224,14 @@ internal sealed class LeaderPreference(
         Candidate? best = null;
         foreach (var peer in _peers)
         {
-            if (peer.Priority > above && DueAt(peer) <= dueBy
-                && (best is null || (peer.Priority, -DueAt(peer)).CompareTo((best.Priority, -DueAt(best))) > 0))
+            if (peer.Priority <= above || DueAt(peer) > dueBy)
+            {
+                continue;
+            }
+
+            // The highest priority wins, and among equals the candidate that is due first.
+            if (best is null || peer.Priority > best.Priority
+                || (peer.Priority == best.Priority && DueAt(peer) < DueAt(best)))
             {
                 best = peer;
             }

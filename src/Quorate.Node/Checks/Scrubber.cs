@@ -42,7 +42,7 @@ internal sealed class Scrubber : IDisposable
     private volatile bool _hasFoundChange;
     private string? _deletedRoot;
     private volatile ScrubProgress _progress = new(Next: 0, Last: 0, CompletedAt: 0);
-    private bool _isSaved;
+    private bool _hasProgressFile;
     private long _quietUntil;
 
     /// <param name="options">The settings of the member.</param>
@@ -68,7 +68,7 @@ internal sealed class Scrubber : IDisposable
 
         if (ScrubProgress.TryLoad(_snapshots) is { } saved)
         {
-            (_progress, _isSaved) = (saved, true);
+            (_progress, _hasProgressFile) = (saved, true);
         }
 
         // The file scan starts late, because startup has just read the files. It runs after every restart,
@@ -112,6 +112,7 @@ internal sealed class Scrubber : IDisposable
         }
 
         // Its segments may have gone since the listing, and the new root must not list those.
+        // Count() runs the lazy check to its end.
         _ = VerifySegments(readsIndexes: false).Count();
         _wantSnapshot();
     }
@@ -128,7 +129,9 @@ internal sealed class Scrubber : IDisposable
         {
             if (walk.Due <= _clock.Now)
             {
-                Volatile.Write(ref walk.Due, walk.Steps.MoveNext() ? _clock.Now + walk.Steps.Current : long.MaxValue);
+                // Each step yields the ticks until the next one. A scan that has ended is never due again.
+                var hasMore = walk.Steps.MoveNext();
+                Volatile.Write(ref walk.Due, hasMore ? _clock.Now + walk.Steps.Current : long.MaxValue);
                 return true;
             }
         }
@@ -141,6 +144,7 @@ internal sealed class Scrubber : IDisposable
 
     private IEnumerator<long> WalkRecords()
     {
+        // The scrub period in which the last pass ended; null if a pass is unfinished or none has run.
         long? done = _progress is { Next: 0, CompletedAt: > 0 } ? _schedule.PeriodOf(_progress.CompletedAt) : null;
         while (!_hasFoundChange)
         {
@@ -153,13 +157,22 @@ internal sealed class Scrubber : IDisposable
             foreach (var next in RunPass())
             {
                 _progress = _progress with { Next = next };
-                _isSaved |= ++steps % StepsPerSave == 0 && _progress.TrySave(_snapshots);
+                steps++;
+                if (steps % StepsPerSave == 0)
+                {
+                    _hasProgressFile |= _progress.TrySave(_snapshots);
+                }
+
                 yield return _options.HeartbeatTicks;
             }
 
             done = _schedule.Period;
             _progress = new(Next: 0, Last: 0, _schedule.UnixSeconds);
-            _ = _isSaved && _progress.TrySave(_snapshots);
+            if (_hasProgressFile)
+            {
+                _ = _progress.TrySave(_snapshots);
+            }
+
             yield return RestTicks;
         }
     }
@@ -170,7 +183,8 @@ internal sealed class Scrubber : IDisposable
     private IEnumerable<long> RunPass()
     {
         var next = _progress.Next;
-        if (next == 0)
+        var isNewPass = next == 0;
+        if (isNewPass)
         {
             var (run, last) = WithView(view => (new RecordAudit(view, _audit), view.Revision.Value));
             _progress = _progress with { Last = last };
@@ -249,6 +263,7 @@ internal sealed class Scrubber : IDisposable
         }
     }
 
+    // Checks that each segment's files exist, and optionally verifies its index. Yields the ticks to pause for.
     private IEnumerable<long> VerifySegments(bool readsIndexes)
     {
         foreach (var info in _state.Root.Segments?.Files.Select(static segment => segment.Info) ?? [])
@@ -270,6 +285,7 @@ internal sealed class Scrubber : IDisposable
     // One listing is much cheaper than a check of each segment.
     private void CheckUnlistedSegments()
     {
+        // A linked segment has its own file, a hard link to a WAL file, and a value map.
         const int LinkedFiles = 3;
         try
         {
@@ -332,7 +348,8 @@ internal sealed class Scrubber : IDisposable
         catch (StorageException fault)
         {
             LogIoError(fault);
-            if (fault is DamageException { MayPass: false } && _snapshots.List().Contains(snapshot))
+            var isPermanent = fault is DamageException { MayPass: false };
+            if (isPermanent && _snapshots.List().Contains(snapshot))
             {
                 _snapshots.SetAside(snapshot.Last, fault);
                 _wantSnapshot();

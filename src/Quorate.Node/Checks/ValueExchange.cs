@@ -28,7 +28,8 @@ internal sealed class ValueExchange(StateInUse state, LogRanges log, GroupLink l
     {
         lock (_gate)
         {
-            if (message.Copies is null)
+            var isRequest = message.Copies is null;
+            if (isRequest)
             {
                 _requests.RemoveAll(request => request.From == from);
                 _requests.Add((from, message.Ids));
@@ -114,12 +115,19 @@ internal sealed class ValueExchange(StateInUse state, LogRanges log, GroupLink l
         using var view = state.OpenView();
         try
         {
-            using var tail = !view.Root.IsUnloaded && log.ReadAfter(view.Root.Applied, TailBytesMax) is [_, ..] entries
-                ? TailView.TryOpen(view, entries)
-                : null;
+            if (view.Root.IsUnloaded)
+            {
+                return;
+            }
+
+            var entries = log.ReadAfter(view.Root.Applied, TailBytesMax);
+            using var tail = entries.Length > 0 ? TailView.TryOpen(view, entries) : null;
             for (var i = 0; i < ids.Length; i++)
             {
-                copies[i] = tail?.Find(ids[i]) is { } bytes ? new ValueCopy(CopyStatus.Intact, bytes) : copies[i];
+                if (tail?.Find(ids[i]) is { } bytes)
+                {
+                    copies[i] = new ValueCopy(CopyStatus.Intact, bytes);
+                }
             }
         }
         catch (StorageException)

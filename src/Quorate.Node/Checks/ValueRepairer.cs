@@ -64,8 +64,14 @@ internal sealed class ValueRepairer(
     public bool Step()
     {
         var hasResponded = exchange.Step();
-        _pass ??= IsPassDue() ? RepairAll().GetEnumerator() : null;
-        if (_pass?.MoveNext() == false)
+        if (_pass is null && IsPassDue())
+        {
+            _pass = RepairAll().GetEnumerator();
+        }
+
+        // A pass yields true after doing work, and false while it waits for a peer.
+        var hasPassEnded = _pass is not null && !_pass.MoveNext();
+        if (hasPassEnded)
         {
             _pass = null;
             _retryTick = context.Clock.Now + ((long)context.Options.ElectionTicks << _retries);
@@ -89,7 +95,8 @@ internal sealed class ValueRepairer(
             if (batch.Count == valuesMax || (batch.Count > 0 && bytes > bytesMax))
             {
                 yield return [.. batch];
-                (batch, bytes) = ([], value.Id.Length);
+                batch = [];
+                bytes = value.Id.Length;
             }
 
             batch.Add(value);
@@ -244,6 +251,7 @@ internal sealed class ValueRepairer(
             yield return hasWorked;
         }
 
+        // A peer of an old release cannot send single values, so a full copy is needed however far apply advances.
         var hasOldPeer = ListPeers().Any(peer => link.FeatureLevelOf(peer) is > 0 and < ValueMessage.Level);
         Volatile.Write(ref _stuckAt, hasOldPeer ? ulong.MaxValue : state.Root.Applied.Index);
         foreach (var search in searches.Where(static search => search.Value.IsMissing))
@@ -255,6 +263,8 @@ internal sealed class ValueRepairer(
         Progressed?.Invoke();
     }
 
+    // Requests the missing values from one peer, and waits for its response. The deadline is extended, up to a limit,
+    // while data arrives from that peer.
     private IEnumerable<bool> Ask(NodeId peer, Search[] all)
     {
         var searches = Array.FindAll(all, static search => search.Value.IsMissing);
@@ -291,7 +301,13 @@ internal sealed class ValueRepairer(
 
         // Do not log the failed repair if a peer has compacted the value. This member is about to apply the same
         // compaction, and will then no longer need the value.
-        if (result != value.State && !search.IsCompactedOnPeer && _logged++ < LoggedPerPassMax)
+        var isNews = result != value.State && !search.IsCompactedOnPeer;
+        if (isNews)
+        {
+            _logged++;
+        }
+
+        if (isNews && _logged <= LoggedPerPassMax)
         {
             if (search.MayExist)
             {

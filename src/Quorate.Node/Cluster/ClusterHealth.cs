@@ -55,8 +55,9 @@ internal sealed record ClusterHealth(
             stalled.AddRange(slow.Select(static id => new StalledMember(id, StallCause.Slow)));
         }
 
-        var blocksQuorum = stalled.Exists(static one => one.Cause == StallCause.Slow)
-            || (!hasQuorum && working.Count < members.Count);
+        var delaysQuorum = stalled.Exists(static one => one.Cause == StallCause.Slow);
+        var hasStoppedMember = working.Count < members.Count;
+        var blocksQuorum = delaysQuorum || (!hasQuorum && hasStoppedMember);
         return new(new StallReport(stalled, blocksQuorum), working, [.. FindBrokenLinks(members)]);
     }
 

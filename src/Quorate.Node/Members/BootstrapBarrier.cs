@@ -31,7 +31,10 @@ internal sealed class BootstrapBarrier
         var missing = isNew && config.IsVoter(context.Self)
             ? Roster.Of(config).Members.Where(member => member.Id != context.Self && notes.Find(member.Id) is null)
             : [];
-        return new BootstrapBarrier(missing, context.Options.BootstrapQuorum ? (config.Voters.Length - 1) / 2 : 0);
+
+        // With --bootstrap-quorum, a minority of the voters may stay absent.
+        var absentMax = context.Options.BootstrapQuorum ? (config.Voters.Length - 1) / 2 : 0;
+        return new BootstrapBarrier(missing, absentMax);
     }
 
     /// <summary>Whether the barrier has lifted, so that the node participates in Raft.</summary>

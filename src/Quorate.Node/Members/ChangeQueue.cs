@@ -128,9 +128,11 @@ internal sealed class ChangeQueue
         }
 
         var why = result.IsOtherProtocol ? ChangeRefusal.OtherProtocol : ChangeRefusal.Unreachable;
-        var url = pending.Urls[pending.UrlAt++];
+        var url = pending.Urls[pending.UrlAt];
+        pending.UrlAt++;
         if (pending.UrlAt < pending.Urls.Count)
         {
+            // The next step probes the next URL.
             return true;
         }
 
@@ -195,8 +197,8 @@ internal sealed class ChangeQueue
                 const string Why = "only a learner can be promoted, and a voter cannot be demoted";
                 Reject(pending, ChangeRefusal.NotALearner, Why);
                 break;
-            case { } later:
-                pending.Waits = Explain(later);
+            case { } temporary:
+                pending.Waits = Explain(temporary);
                 break;
         }
 
@@ -316,9 +318,11 @@ internal sealed class ChangeQueue
     // drops changes that arrive out of order. If a full send buffer delays it, the later changes wait too.
     private bool IsFirstToForward(PendingChange pending) => _waiting.Find(other => other.Asker == Self) == pending;
 
+    // Advances a change on the leader. Returns the configuration to propose, or null if the change waits or has ended.
     private ClusterConfig? Lead(PendingChange pending)
     {
-        if (pending.Found is null && !IsReached(pending))
+        var awaitsProbe = pending.Found is null && ProbeIfNeeded(pending);
+        if (awaitsProbe)
         {
             return null;
         }
@@ -357,11 +361,12 @@ internal sealed class ChangeQueue
 
     // A new or moved node must respond before anything is proposed, so that a wrong address does no harm. A forced
     // update skips this, to allow etcd's procedure: update the member's URLs first, then restart it.
-    private bool IsReached(PendingChange pending)
+    // Returns whether the change must wait for a probe.
+    private bool ProbeIfNeeded(PendingChange pending)
     {
         if (pending is { Force: true, Change: MemberChange.Update })
         {
-            return true;
+            return false;
         }
 
         if (pending.Urls.Count == 0)
@@ -369,20 +374,22 @@ internal sealed class ChangeQueue
             pending.Urls = MemberChanger.UrlsToReach(pending.Change, Roster.Of(_core.Config.Config));
             if (pending.Urls.Count == 0)
             {
-                return true;
+                return false;
             }
 
             pending.Waits =
                 (ChangeRefusal.Unreachable, $"timed out waiting for a response from {string.Join(',', pending.Urls)}");
         }
 
-        if (pending.Token == 0)
+        var isProbing = pending.Token != 0;
+        if (!isProbing)
         {
-            (pending.Token, pending.AskedAt) = (NextToken(), Now);
+            pending.Token = NextToken();
+            pending.AskedAt = Now;
             _hub.Inquire(pending.Urls[pending.UrlAt], pending.Token);
         }
 
-        return false;
+        return true;
     }
 
     // Before the leader reports a change as a no-op, a quorum must confirm that it still led after the request arrived,

@@ -229,11 +229,15 @@ internal sealed class MemberChanger(UInt128 cluster, ClusterConfig config)
 
         // A member may take over another member's address only if the request has a single URL. With several URLs, the
         // probe has verified only one of them.
-        var left = other.PeerUrls.Except(urls, StringComparer.Ordinal).ToArray();
-        var rest = left.Length > 0 ? left : [.. member.PeerUrls.Except(urls, StringComparer.Ordinal)];
-        return hasResponded && urls.Count == 1 && !other.IsAnnounced && rest.Length > 0
-            ? Take(moved.With(other with { PeerUrls = rest }), member.Id)
-            : UrlTaken(other);
+        var mayTakeOver = hasResponded && urls.Count == 1 && !other.IsAnnounced;
+        var keptUrls = other.PeerUrls.Except(urls, StringComparer.Ordinal).ToArray();
+        var otherUrls = keptUrls.Length > 0 ? keptUrls : [.. member.PeerUrls.Except(urls, StringComparer.Ordinal)];
+        if (!mayTakeOver || otherUrls.Length == 0)
+        {
+            return UrlTaken(other);
+        }
+
+        return Take(moved.With(other with { PeerUrls = otherUrls }), member.Id);
     }
 
     private ChangePlan? ValidateNewcomer(PeerHello found) => found switch

@@ -27,9 +27,9 @@ internal sealed class MemberReconciler
     private readonly Queue<(NodeId Member, string Url, PeerHello Found)> _responses = new();
     private readonly List<(NodeId Member, string Words)> _rejectedContacts = [];
     private readonly Queue<ClusterConfig> _wanted = new();
-    private bool _mayContact;
+    private bool _mayProbe;
     private bool _isTlsMismatchLogged;
-    private long _nextBeat;
+    private long _nextRoundTick;
     private long _nextContact;
     private int _contactRound;
     private long _nextMove;
@@ -77,9 +77,9 @@ internal sealed class MemberReconciler
             }
         }
 
-        if (Now >= _nextBeat)
+        if (Now >= _nextRoundTick)
         {
-            Beat();
+            PlanRound();
         }
 
         if (_wanted.TryDequeue(out var wanted))
@@ -87,10 +87,10 @@ internal sealed class MemberReconciler
             return new ConfigProposal(ProposalId.None, wanted, Force: false);
         }
 
-        if (_mayContact)
+        if (_mayProbe)
         {
-            _mayContact = false;
-            Contact();
+            _mayProbe = false;
+            ProbeAnnouncedMembers();
         }
 
         return null;
@@ -102,7 +102,7 @@ internal sealed class MemberReconciler
         if (outcome.Refused is null)
         {
             _wanted.Clear();
-            _mayContact = false;
+            _mayProbe = false;
         }
     }
 
@@ -124,22 +124,22 @@ internal sealed class MemberReconciler
     }
 
     /// <inheritdoc/>
-    public override string ToString() => $"{_contacts.Count} announced members asked, next beat at {_nextBeat}";
+    public override string ToString() => $"{_contacts.Count} announced members asked, next beat at {_nextRoundTick}";
 
-    private void Beat()
+    private void PlanRound()
     {
-        _nextBeat = Now + _context.Options.HeartbeatTicks;
+        _nextRoundTick = Now + _context.Options.HeartbeatTicks;
         AskForOwnAddress();
         _wanted.Clear();
-        _mayContact = Leads && !_core.IsChanging && _core.TransferTarget == NodeId.None;
-        if (_mayContact)
+        _mayProbe = Leads && !_core.IsChanging && _core.TransferTarget == NodeId.None;
+        if (_mayProbe)
         {
-            WantPromotions();
-            WantDirectories();
+            QueuePromotions();
+            QueueDirectoryIds();
         }
     }
 
-    private void WantPromotions()
+    private void QueuePromotions()
     {
         foreach (var member in _membership.Roster.Members)
         {
@@ -151,7 +151,7 @@ internal sealed class MemberReconciler
         }
     }
 
-    private void WantDirectories()
+    private void QueueDirectoryIds()
     {
         if (_membership.Roster.Members.Any(static member => !member.IsAnnounced && member.Directory == UInt128.Zero)
             && Changer.PlanDirectories(DirectoryOf) is { } target)
@@ -163,7 +163,7 @@ internal sealed class MemberReconciler
     private UInt128? DirectoryOf(NodeId id) =>
         id == _context.Self ? _context.Identity.DirectoryId : _notes.Find(id);
 
-    private void Contact()
+    private void ProbeAnnouncedMembers()
     {
         if (Now < _nextContact)
         {

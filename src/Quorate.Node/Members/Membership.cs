@@ -232,7 +232,7 @@ internal sealed class Membership
     public void EndTurn()
     {
         FollowConfig();
-        FallSilentWhenRemoved();
+        DisconnectIfRemoved();
         _transfers.Step();
         if (_identityChange.IsUndecided)
         {
@@ -377,7 +377,7 @@ internal sealed class Membership
 
     // Disconnects this member once it is removed; a leader transfers leadership first. The member never reconnects,
     // because member ids are never reused.
-    private void FallSilentWhenRemoved()
+    private void DisconnectIfRemoved()
     {
         if (!_isSilent && _isRemoved && _core.Leader != _context.Self)
         {

@@ -96,7 +96,12 @@ internal sealed class ClusterClock(NodeId self, TimeProvider? time, ILogger logg
                 _peers[at] = new PeerClock(from, latest, _peers[at].Latest, _ticks);
             }
 
-            _established ??= report.ClusterMs > 0 ? report.ClusterMs - now : null;
+            // Adopt the peer's cluster time if it has one and this member has none yet.
+            if (_established is null && report.ClusterMs > 0)
+            {
+                _established = report.ClusterMs - now;
+            }
+
             Update();
         }
     }
@@ -157,6 +162,7 @@ internal sealed class ClusterClock(NodeId self, TimeProvider? time, ILogger logg
             agreeing += Math.Abs(vote - offset) <= AgreementMs ? 1 : 0;
         }
 
+        // Prefer the local clock if the delay of the reports can explain its difference.
         Volatile.Write(ref _offset, Math.Abs(_local - offset) <= DelayMs ? _local : offset);
         _isAgreed = agreeing >= majority;
         if (_isAgreed || _established is not null)
@@ -215,6 +221,8 @@ internal sealed class ClusterClock(NodeId self, TimeProvider? time, ILogger logg
     private void LogSkew(double skewMs, int ticks)
     {
         var isSkewed = Math.Abs(skewMs) > AgreementMs;
+
+        // Log a change only after it has lasted. The skew is NaN while the cluster time is unknown.
         _changedTicks = isSkewed == _isSkewed || double.IsNaN(skewMs) ? 0 : _changedTicks + ticks;
         if (_changedTicks < WarningTicks)
         {

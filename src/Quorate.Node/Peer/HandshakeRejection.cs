@@ -14,7 +14,7 @@ internal readonly record struct HandshakeRejection(RefusedBecause Because, strin
     /// Whether the rejection is usually temporary, as while a node is joining. It is then treated like an unreachable
     /// peer: the dialer logs it only if it persists.
     /// </summary>
-    public bool MayPass => IsFromWrongNode
+    public bool IsTransient => IsFromWrongNode
         || Because is RefusedBecause.Joining or RefusedBecause.Unconfigured or RefusedBecause.EarlierProcess;
 
     /// <summary>

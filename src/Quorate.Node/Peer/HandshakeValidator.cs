@@ -72,15 +72,16 @@ internal static class HandshakeValidator
 
     private static HandshakeRejection? CheckCluster(PeerHello own, PeerHello other)
     {
-        var isForUs = other.IsInvitation && other.ClusterId != UInt128.Zero
+        var isInvited = other.IsInvitation && other.ClusterId != UInt128.Zero
             && other.ExpectedDirectory == own.DirectoryId;
-        if (other.ClusterId == own.ClusterId && own.ClusterId != UInt128.Zero
-            && !(isForUs && IsExpectedUnderNewId(own, other)))
+        var isSameCluster = other.ClusterId == own.ClusterId && own.ClusterId != UInt128.Zero;
+        var rejoinsUnderNewId = isSameCluster && isInvited && IsExpectedUnderNewId(own, other);
+        if (isSameCluster && !rejoinsUnderNewId)
         {
             return null;
         }
 
-        if (isForUs && CheckLevel(own, other) is { } older)
+        if (isInvited && CheckLevel(own, other) is { } older)
         {
             // Reject the invitation to join, because this node does not support the cluster's feature level. It would
             // otherwise give up its identity for a cluster whose log it cannot read.
@@ -89,11 +90,11 @@ internal static class HandshakeValidator
 
         return own.State switch
         {
-            NodeState.Unconfigured or NodeState.Alone or NodeState.FirstStart when isForUs =>
+            NodeState.Unconfigured or NodeState.Alone or NodeState.FirstStart when isInvited =>
                 Reject(RefusedBecause.Joining, $"{own} is joining the cluster of {other}"),
-            NodeState.Starting when isForUs =>
+            NodeState.Starting when isInvited =>
                 Reject(RefusedBecause.Joining, $"{own} is still starting, so it is not yet known whether it is empty"),
-            NodeState.AloneWithData when isForUs =>
+            NodeState.AloneWithData when isInvited =>
                 Reject(
                     RefusedBecause.HasData,
                     $"{own} already has data, or has a change in progress; {TypedCommand.SetDataAside}"),

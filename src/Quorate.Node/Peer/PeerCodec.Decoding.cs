@@ -58,7 +58,8 @@ public static partial class PeerCodec
 
         var reader = new PeerReader(body);
         var term = ReadHead(ref reader).Term;
-        var index = kind == PeerFrameKind.AppendResponse && reader.Bool() ? reader.Index() : LogIndex.Zero;
+        var isAcceptedAppend = kind == PeerFrameKind.AppendResponse && reader.Bool();
+        var index = isAcceptedAppend ? reader.Index() : LogIndex.Zero;
         return reader.Failed ? null : new EntryId(term, index);
     }
 
@@ -159,9 +160,17 @@ public static partial class PeerCodec
         for (var i = 0; i < count; i++)
         {
             var at = reader.Position;
-            if (!EntryRecord.TryRead(body.Span[at..], out var group, out var header, out var payload)
-                || group != PeerFrame.GroupOf(body.Span) || !Follows(header.Id, before, head.Term)
-                || (header.Kind == EntryKind.ConfigChange && !TryAddConfig(ref configs, header, payload)))
+            if (!EntryRecord.TryRead(body.Span[at..], out var group, out var header, out var payload))
+            {
+                return null;
+            }
+
+            if (group != PeerFrame.GroupOf(body.Span) || !Follows(header.Id, before, head.Term))
+            {
+                return null;
+            }
+
+            if (header.Kind == EntryKind.ConfigChange && !TryAddConfig(ref configs, header, payload))
             {
                 return null;
             }

@@ -54,6 +54,8 @@ public static partial class PeerCodec
         }
 
         message = new ValueMessage(ids, isResponse ? copies : null);
+
+        // A single value may exceed the size limit, because it cannot be split.
         return reader.IsWhole && Array.TrueForAll(copies, static copy => Enum.IsDefined(copy.Status))
             && (ids.Length == 1 || ids.Sum(static id => (long)id.Length) <= ValueMessage.BytesMax);
     }

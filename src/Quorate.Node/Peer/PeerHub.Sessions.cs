@@ -22,6 +22,7 @@ public sealed partial class PeerHub
                 own, hello, known ?? link?.MetDirectory, _removed.Contains(hello.Member));
             if (rejection is null && link is not null)
             {
+                // Another process of this member may still be connected: its predecessor, or a duplicate.
                 others = [.. link.WithOtherProcess(hello)];
                 var active = Array.Find(others, other => other.SilentTicks < _options.SuccessionTicks);
                 var succession = link.Arbiter.Check(hello, active, link.Info);
@@ -43,6 +44,7 @@ public sealed partial class PeerHub
             }
             else if (rejection is { Because: RefusedBecause.EarlierProcess })
             {
+                // An echo proves that the connected process is still running beside the new one.
                 other.TrySend(RoundTripProbe.Challenge(hello.BootNonce).ToFrame());
             }
         }
@@ -183,9 +185,11 @@ public sealed partial class PeerHub
             if (link is not null)
             {
                 isNews = Unlink(link, session, wasUp, rejected);
-                link.FailedDial = isUnreached
-                    ? new PeerAway(link.Id, Refused: null, IsByPeer: false) { TlsError = session.TlsError }
-                    : link.FailedDial;
+                if (isUnreached)
+                {
+                    link.FailedDial =
+                        new PeerAway(link.Id, Refused: null, IsByPeer: false) { TlsError = session.TlsError };
+                }
             }
         }
 
@@ -225,7 +229,7 @@ public sealed partial class PeerHub
                 };
             }
 
-            isNews = !rejection.MayPass && IsNews(session, link, rejection, byPeer);
+            isNews = !rejection.IsTransient && IsNews(session, link, rejection, byPeer);
         }
 
         switch (rejection.Because)
@@ -322,9 +326,12 @@ public sealed partial class PeerHub
             return _rejections.IsNews(_options.Self, _options.DirectoryId, rejection.Because);
         }
 
-        return session.IsDialed && !rejection.IsOfMember
-            ? dialed?.DialFailures.IsNewRejection(rejection.Because) ?? false
-            : _rejections.IsNews(session.Hello!.Member, session.Hello.DirectoryId, rejection.Because);
+        if (session.IsDialed && !rejection.IsOfMember)
+        {
+            return dialed is not null && dialed.DialFailures.IsNewRejection(rejection.Because);
+        }
+
+        return _rejections.IsNews(session.Hello!.Member, session.Hello.DirectoryId, rejection.Because);
     }
 
     // Called after rejecting a second process that claims a peer's identity. Sends a warning to the first process,
@@ -382,7 +389,7 @@ public sealed partial class PeerHub
         link.Leave(session);
         if (session.IsDialed)
         {
-            Reschedule(link.Redial, wasUp && session.UpTicks >= _options.RedialTicksMax);
+            Reschedule(link.Redial, wasStable: wasUp && session.UpTicks >= _options.RedialTicksMax);
         }
 
         var isLoss = wasLinked && !link.IsUp;
@@ -406,9 +413,9 @@ public sealed partial class PeerHub
         return isLoss;
     }
 
-    private static void Reschedule(RedialTimer redial, bool itLasted)
+    private static void Reschedule(RedialTimer redial, bool wasStable)
     {
-        if (itLasted)
+        if (wasStable)
         {
             redial.Reset();
         }

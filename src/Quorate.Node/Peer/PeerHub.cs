@@ -274,7 +274,7 @@ public sealed partial class PeerHub
 
         _ticking.Clear();
         _options.WipedNodeGuard?.Tick();
-        EndFarewells();
+        DisconnectRemovedMembers();
         DialThoseDue();
         if (_ticks % _options.RedialTicksMax == 0)
         {
@@ -349,14 +349,21 @@ public sealed partial class PeerHub
 
     // Closes the connections to removed members after a grace period, which gives the leader time to notify them of
     // their removal.
-    private void EndFarewells()
+    private void DisconnectRemovedMembers()
     {
         foreach (var link in Volatile.Read(ref _links))
         {
             PeerSession?[] sessions = [];
             lock (_gate)
             {
-                if (link.Info is null && _removed.Contains(link.Id) && ++link.RemovedTicks > _options.FarewellTicks)
+                var isRemoved = link.Info is null && _removed.Contains(link.Id);
+                if (!isRemoved)
+                {
+                    continue;
+                }
+
+                link.RemovedTicks++;
+                if (link.RemovedTicks > _options.FarewellTicks)
                 {
                     sessions = [link.Dialed, link.Accepted];
                 }
@@ -414,8 +421,13 @@ public sealed partial class PeerHub
                 link.DialFailures.Tick();
             }
 
-            if (_closed || link.Dialed is not null || link.Info is null || !link.Redial.TickIsDue()
-                || link.AddressesToTry(_options.SaidAddresses) is not { Count: > 0 } urls)
+            if (_closed || link.Dialed is not null || link.Info is null)
+            {
+                return null;
+            }
+
+            var isDue = link.Redial.TickIsDue();
+            if (!isDue || link.AddressesToTry(_options.SaidAddresses) is not { Count: > 0 } urls)
             {
                 return null;
             }
@@ -506,7 +518,7 @@ public sealed partial class PeerHub
 
         _removed =
         [
-            .. _groups.SelectMany(static group => group.Removed).Where(id => Find(id) is not { Info: not null }),
+            .. _groups.SelectMany(static group => group.Removed).Where(id => Find(id)?.Info is null),
         ];
         Volatile.Write(ref _links, Array.FindAll(_links, static link => !link.IsForgettable));
     }

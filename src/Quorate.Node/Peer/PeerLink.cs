@@ -212,8 +212,15 @@ internal sealed class PeerLink(NodeId id, PeerOutput output, RedialTimer redial,
     /// <summary>Counts a closed session in <see cref="Failures"/>. Call it before <see cref="Leave"/>.</summary>
     public void CountFailure(PeerSession session, int silenceTicksMax)
     {
-        var other = session == _current ? Control : session == Control ? _current : null;
-        if (2 * other?.SilentTicks < silenceTicksMax)
+        if (session != _current && session != Control)
+        {
+            return;
+        }
+
+        // A failure counts only while the other connection works. Otherwise the peer may simply be down.
+        var other = session == _current ? Control : _current;
+        var isOtherWorking = other is not null && 2 * other.SilentTicks < silenceTicksMax;
+        if (isOtherWorking)
         {
             Failures = new LinkFailures(
                 Failures.Lost + (session == _current ? 1 : 0),

@@ -38,9 +38,12 @@ internal sealed class PeerOutput(int turnBytesMax, PeerFigures metrics)
         lock (_gate)
         {
             var lane = LaneOf(message);
-            return lane == _control && message is Message.HeartbeatRequest beat && beat.Sent > beat.Commit
-                ? AddOvertaking(group, beat)
-                : lane.HasSpace() && lane.Added(PeerCodec.TryWrite(lane.BufferOf(group), message));
+            if (lane == _control && message is Message.HeartbeatRequest beat && beat.Sent > beat.Commit)
+            {
+                return AddOvertaking(group, beat);
+            }
+
+            return lane.HasSpace() && lane.Added(PeerCodec.TryWrite(lane.BufferOf(group), message));
         }
     }
 
@@ -49,10 +52,20 @@ internal sealed class PeerOutput(int turnBytesMax, PeerFigures metrics)
     {
         lock (_gate)
         {
-            // Send a large buffer at once, because the next frame would make it double in size.
             var buffer = _data.BufferOf(group);
-            return _data.HasSpace() && _data.Added(PeerCodec.TryWriteAppend(buffer, from, append, records))
-                && (buffer.Length <= PeerBuffer.KeptBytesMax || _data.Flush());
+            if (!_data.HasSpace())
+            {
+                return false;
+            }
+
+            var isAdded = _data.Added(PeerCodec.TryWriteAppend(buffer, from, append, records));
+            if (isAdded && buffer.Length > PeerBuffer.KeptBytesMax)
+            {
+                // Send a large buffer at once, because the next frame would make it double in size.
+                return _data.Flush();
+            }
+
+            return isAdded;
         }
     }
 

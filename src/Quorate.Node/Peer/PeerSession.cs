@@ -27,8 +27,8 @@ internal sealed class PeerSession : IPeerConnectionHandler
     private volatile bool _isMidFrame;
     private volatile int _slowProbes;
     private int _dialTicks;
-    private int _silentTicks;
-    private int _quietTicks;
+    private int _ticksSinceReceive;
+    private int _ticksSinceSend;
 
     // The terms and indexes that the peer had reported as durable before this handshake's Hello was sent. The peer
     // reports them again in its Accept frame. Lower values there mean that it has lost data.
@@ -84,7 +84,7 @@ internal sealed class PeerSession : IPeerConnectionHandler
     public bool IsUp => _phase == Phase.Up;
 
     /// <summary>Ticks since data was last received.</summary>
-    public int SilentTicks => _hasReceived ? 0 : _silentTicks;
+    public int SilentTicks => _hasReceived ? 0 : _ticksSinceReceive;
 
     /// <summary>
     /// Tracks the terms and log indexes that the peer reports as durable. Set once the handshake has succeeded.
@@ -212,7 +212,7 @@ internal sealed class PeerSession : IPeerConnectionHandler
         }
         else
         {
-            waitedTicks = ++_silentTicks;
+            waitedTicks = ++_ticksSinceReceive;
         }
 
         if (waitedTicks > _options.HandshakeTicksMax)
@@ -227,12 +227,12 @@ internal sealed class PeerSession : IPeerConnectionHandler
     private void TickUp()
     {
         UpTicks++;
-        _silentTicks = _hasReceived ? 0 : _silentTicks + 1;
-        _quietTicks = _hasSent ? 0 : _quietTicks + 1;
+        _ticksSinceReceive = _hasReceived ? 0 : _ticksSinceReceive + 1;
+        _ticksSinceSend = _hasSent ? 0 : _ticksSinceSend + 1;
         _hasReceived = false;
         _hasSent = false;
         _hasEchoed = false;
-        if (_silentTicks > _options.SilenceTicksMax)
+        if (_ticksSinceReceive > _options.SilenceTicksMax)
         {
             End(rejected: false, "timed out waiting for data from the peer");
         }
@@ -261,10 +261,10 @@ internal sealed class PeerSession : IPeerConnectionHandler
             }
         }
 
-        if (!_hasSent && _quietTicks >= _options.KeepAliveTicks)
+        if (!_hasSent && _ticksSinceSend >= _options.KeepAliveTicks)
         {
             SendBare(PeerFrameKind.KeepAlive);
-            _quietTicks = 0;
+            _ticksSinceSend = 0;
         }
     }
 
@@ -489,12 +489,12 @@ internal sealed class PeerSession : IPeerConnectionHandler
 
     private void EndForRejection(HandshakeRejection rejection, bool byPeer)
     {
-        WasRejected = !rejection.MayPass;
+        WasRejected = !rejection.IsTransient;
         _hub.OnRejected(this, rejection, byPeer);
         End(rejected: false, rejection switch
         {
             { IsFromWrongNode: true } => "a different member responds at that address",
-            { MayPass: true } => rejection.Words,
+            { IsTransient: true } => rejection.Words,
             _ => IsInquiry ? rejection.Words : "the handshake was rejected",
         });
     }
@@ -519,8 +519,9 @@ internal sealed class PeerSession : IPeerConnectionHandler
     // stays connected, because closing while it is still sending could discard that response.
     private void EndUnlessRedirected(ReadOnlySpan<byte> bytes, string fault)
     {
-        if (_phase == Phase.AwaitingHello && !IsDialed && !_options.AnswerToHttp.IsEmpty
-            && PeerFrame.IsHttpRequest(bytes) && TryEnter(Phase.Redirected))
+        var mayRedirect = _phase == Phase.AwaitingHello && !IsDialed && !_options.AnswerToHttp.IsEmpty
+            && PeerFrame.IsHttpRequest(bytes);
+        if (mayRedirect && TryEnter(Phase.Redirected))
         {
             _hub.OnHttp(this);
             TrySend(_options.AnswerToHttp.Span);

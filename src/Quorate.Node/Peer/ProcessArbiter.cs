@@ -29,6 +29,8 @@ internal sealed class ProcessArbiter
     /// <param name="member">The member's entry in the configuration.</param>
     public Succession Check(PeerHello hello, PeerSession? connected, MemberInfo? member)
     {
+        // A rival is a process that called while another was connected. It overlaps if the connected one has since
+        // answered a challenge, so both were running. Only the preferred one of the two may stay.
         var rival = _rivals.Find(known => known.BootNonce == hello.BootNonce);
         if (rival is { Overlaps: true, IsPreferred: false })
         {

@@ -31,7 +31,11 @@ internal sealed class Promises
             {
                 if (_promises[i].Group == promise.Group)
                 {
-                    _promises[i] = promise.Durable > _promises[i].Durable ? promise : _promises[i];
+                    if (promise.Durable > _promises[i].Durable)
+                    {
+                        _promises[i] = promise;
+                    }
+
                     return;
                 }
             }

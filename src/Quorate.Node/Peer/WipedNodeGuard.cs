@@ -31,8 +31,9 @@ internal sealed class WipedNodeGuard(MemberOptions options, Func<bool> startedEm
     /// <summary>Records the Hello of another cluster's member. Returns the conflict that it shows, or null.</summary>
     public IdentityConflict? OnForeignCall(PeerHello own, PeerHello caller)
     {
-        if (caller.State != NodeState.Member || caller.ExpectedName != own.Name
-            || caller.ExpectedDirectory == own.DirectoryId)
+        // A wiped node shows itself when a running cluster knows its name, but with another data directory.
+        var expectsOtherDirectory = caller.ExpectedName == own.Name && caller.ExpectedDirectory != own.DirectoryId;
+        if (caller.State != NodeState.Member || !expectsOtherDirectory)
         {
             return null;
         }

@@ -155,10 +155,14 @@ public sealed record MemberStatus
 
                 var isLasting = peer.Refused is RefusedBecause.ForeignCluster or RefusedBecause.Twin
                     or RefusedBecause.OlderFeatures or RefusedBecause.OlderProtocol or RefusedBecause.NewerProtocol;
-                voters += isLasting && Raft.Config.IsVoter(peer.Id) ? 1 : 0;
+                if (isLasting && Raft.Config.IsVoter(peer.Id))
+                {
+                    voters++;
+                }
             }
 
-            return voters > 0 && 2 * voters >= Raft.Config.Voters.Length && Raft.Leader == NodeId.None;
+            var isRejectedByHalf = voters > 0 && 2 * voters >= Raft.Config.Voters.Length;
+            return isRejectedByHalf && Raft.Leader == NodeId.None;
         }
     }
 
