@@ -90,10 +90,20 @@ internal sealed class MemberProcess : IDisposable
     /// <summary>Deletes the files that were set aside as damaged, if a leader's snapshot needs their space.</summary>
     public void FreeSpaceFor(long snapshotBytes)
     {
+        if (Seams.MeasureDisk?.Invoke() is not { } disk)
+        {
+            return;
+        }
+
         // Require twice the snapshot's size, because the new state also needs space to grow and to be rewritten.
-        if (Seams.MeasureDisk?.Invoke() is { } disk
-            && (disk.FreeBytes - disk.Reserve(Options.DiskReserveBytes)) / 2 < snapshotBytes
-            && _directory.RemoveDamaged())
+        var usableBytes = disk.FreeBytes - disk.Reserve(Options.DiskReserveBytes);
+        if (usableBytes / 2 >= snapshotBytes)
+        {
+            return;
+        }
+
+        var hasDeletedFiles = _directory.RemoveDamaged();
+        if (hasDeletedFiles)
         {
             Logger.DamagedFilesDeleted(_directory.Path);
         }

@@ -155,6 +155,7 @@ public sealed class DirectorySurvey
 
             foreach (var (file, info) in files.Zip(segments))
             {
+                // Count() runs the lazy check to its end. It throws if the index is damaged.
                 _ = SegmentIndex.Verify(file, info, StepBytes).Count();
             }
 
@@ -171,8 +172,12 @@ public sealed class DirectorySurvey
     private static bool Holds(EntryId before, IReadOnlyList<EntryHeader> entries, EntryId id)
     {
         var distance = id.Index - before.Index;
-        return distance == 0 ? id == before : distance > 0 && distance <= entries.Count
-            && entries[(int)distance - 1].Id == id;
+        if (distance == 0)
+        {
+            return id == before;
+        }
+
+        return distance > 0 && distance <= entries.Count && entries[(int)distance - 1].Id == id;
     }
 
     private static EntryId NewestCommitted(WalRecovered log, SnapshotMetadata? snapshot)

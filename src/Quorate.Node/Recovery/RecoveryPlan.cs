@@ -68,8 +68,10 @@ public sealed class RecoveryPlan
         // The only voter of a cluster cannot lose quorum, so it needs no recovery. The exception is a member that lost
         // its log and is still catching up: it may appear to be the only voter because its configuration is outdated.
         var config = own.Config.Config;
+        var isOnlyVoter = !config.IsJoint && config.Voters is [var only] && only == own.Identity.Member;
+        var isCatchingUp = own.LastHeld > own.Last;
         Require(
-            config.IsJoint || config.Voters is not [var only] || only != own.Identity.Member || own.LastHeld > own.Last,
+            !isOnlyVoter || isCatchingUp,
             $"{own.Path} belongs to the only voter of its cluster, so quorum is not lost: start it normally");
         return new RecoveryPlan(own, others);
     }

@@ -101,7 +101,8 @@ internal sealed class CheckpointDriver(
 
         var isWanted = _isWanted;
         _isWanted = false;
-        BeginIfDue(RunCheckIfDue(machine) || isWanted);
+        var hasIdleValuesToSave = RunCheckIfDue(machine);
+        BeginIfDue(isWanted: hasIdleValuesToSave || isWanted);
         return true;
     }
 
@@ -146,6 +147,8 @@ internal sealed class CheckpointDriver(
 
         var isIdle = _revisionAtLastCheck == machine.CurrentRevision;
         _revisionAtLastCheck = machine.CurrentRevision;
+
+        // Return memory to the system once its use has fallen notably below the peak.
         if (isIdle && _mostMemorySinceTrim - machine.Stats.NativeBytes >= machine.Options.SegmentBytes / 4)
         {
             _mostMemorySinceTrim = 0;

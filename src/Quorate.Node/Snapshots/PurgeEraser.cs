@@ -41,7 +41,9 @@ internal sealed class PurgeEraser(CheckpointStore store, StateInUse state, Wal w
     {
         if (checkpoint.Purges != _erasing && IsPending(checkpoint.Purges))
         {
-            (_erasing, _firstCleanId, _clean) = (checkpoint.Purges, store.Segments.NextId, null);
+            _firstCleanId = store.Segments.NextId;
+            _erasing = checkpoint.Purges;
+            _clean = null;
             _backOff.Succeeded();
             wal.BeginErasing();
         }
@@ -79,8 +81,10 @@ internal sealed class PurgeEraser(CheckpointStore store, StateInUse state, Wal w
     {
         try
         {
-            if (store.Snapshots.List().All(snapshot => snapshot.Last.Index >= checkpoint)
-                && store.Segments.ListFiles().Except(segments).All(id => id >= _firstCleanId))
+            // Purged history may remain in an older snapshot, or in an old segment that the checkpoint no longer lists.
+            var areOldFilesGone = store.Snapshots.List().All(snapshot => snapshot.Last.Index >= checkpoint)
+                && store.Segments.ListFiles().Except(segments).All(id => id >= _firstCleanId);
+            if (areOldFilesGone)
             {
                 ErasedPurges.Save(store.Snapshots, _erasing);
                 _erased = _erasing;

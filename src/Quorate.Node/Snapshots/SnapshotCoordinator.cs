@@ -190,7 +190,9 @@ internal sealed class SnapshotCoordinator : IDisposable
             return false;
         }
 
-        var worked = TakeControl() | BeginAsked() | _kinds.Step();
+        var worked = RunTicksAndQueuedActions();
+        worked |= BeginRequestedCheckpoint();
+        worked |= _kinds.Step();
         bool hasEnded;
         lock (_gate)
         {
@@ -199,7 +201,9 @@ internal sealed class SnapshotCoordinator : IDisposable
             _busy = _taker.HasWork || _sender.HasWork || _receiver.HasWork || _store.MayHaveGarbage;
             _isIdle = !_busy && _taker.IsIdle && _sender.IsIdle && !_receiver.IsUnderWay;
             _mayTake = _asked is null && _finished is null && _taker.MayBegin;
-            (_isTaking, _hasFailed, _mayRewrite) = (isTaking, _taker.HasFailed, _taker.MayRewrite);
+            _isTaking = isTaking;
+            _hasFailed = _taker.HasFailed;
+            _mayRewrite = _taker.MayRewrite;
         }
 
         if (hasEnded)
@@ -262,7 +266,7 @@ internal sealed class SnapshotCoordinator : IDisposable
         }
     }
 
-    private bool BeginAsked()
+    private bool BeginRequestedCheckpoint()
     {
         lock (_gate)
         {
@@ -277,7 +281,7 @@ internal sealed class SnapshotCoordinator : IDisposable
         }
     }
 
-    private bool TakeControl()
+    private bool RunTicksAndQueuedActions()
     {
         var worked = false;
         while (true)

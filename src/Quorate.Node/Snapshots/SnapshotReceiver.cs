@@ -110,6 +110,7 @@ internal sealed class SnapshotReceiver(
             }
         }
 
+        // A chunk that is out of order is ignored. The acknowledgement tells the sender where to continue.
         if (chunk.Offset == _import!.Length && chunk.From == _from)
         {
             _import.Feed(chunk.Data);
@@ -127,8 +128,8 @@ internal sealed class SnapshotReceiver(
     // A transfer from an older term never replaces one from a newer term.
     private bool TryBegin(ReceivedChunk chunk)
     {
-        if (chunk.Metadata is not { } metadata || chunk.Offset != 0
-            || (_import is not null && chunk.Transfer.LeaderTerm < _current.LeaderTerm))
+        var isFromOlderTerm = _import is not null && chunk.Transfer.LeaderTerm < _current.LeaderTerm;
+        if (chunk.Metadata is not { } metadata || chunk.Offset != 0 || isFromOlderTerm)
         {
             return false;
         }

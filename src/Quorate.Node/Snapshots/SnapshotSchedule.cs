@@ -26,6 +26,7 @@ internal sealed class SnapshotSchedule(MemberOptions options, LogIndex last)
     /// </param>
     public bool IsDue(LogIndex applied, long snapshotBytes)
     {
+        // The number of entries alone does not justify rewriting a large snapshot to trim a small log.
         var isWorthIt = snapshotBytes <= options.SnapshotLogBytes || _logBytes * BytesPerLogByteMax >= snapshotBytes;
         return _logBytes > Math.Max(options.SnapshotLogBytes, snapshotBytes)
             || (applied - _last >= options.SnapshotCount && isWorthIt);

@@ -59,13 +59,18 @@ internal sealed class SnapshotSender(
             var transfer = _transfers[i];
 
             // Time spent waiting for the rate limit does not count toward the peer's timeout.
-            transfer.QuietTicks += transfer.Blocked || transfer.Sent > transfer.Acknowledged ? 1 : 0;
+            var awaitsAck = transfer.Sent > transfer.Acknowledged;
+            if (transfer.Blocked || awaitsAck)
+            {
+                transfer.QuietTicks++;
+            }
+
             transfer.Blocked = false;
             if (transfer.QuietTicks >= TransferPatience.Ticks(options, GiveUpElections, transfer.Acknowledged))
             {
                 End(transfer, succeeded: false);
             }
-            else if (transfer.Sent > transfer.Acknowledged && transfer.QuietTicks % options.ElectionTicks == 0)
+            else if (awaitsAck && transfer.QuietTicks % options.ElectionTicks == 0)
             {
                 // The chunks may be lost or only slow. The response to an empty chunk after them shows which.
                 var total = (ulong)transfer.Source!.Length;

@@ -77,7 +77,8 @@ internal sealed class SnapshotTaker(
         _isWanted |= space.TakeCheckpointRequest();
         _isWanted |= eraser.Tick() && !IsUnderWay;
         _pacer.IsUrgent = space.Pressure != DiskPressure.None || state.IsMemoryLow;
-        if (!(_backOff.IsOver && MayRewrite) && !IsUnderWay && MayFitNow())
+        var isBackingOff = !_backOff.IsOver || !MayRewrite;
+        if (isBackingOff && !IsUnderWay && MayFitNow())
         {
             _backOff.Skip();
             _rewriteBackOff.Skip();
@@ -151,10 +152,10 @@ internal sealed class SnapshotTaker(
 
         // The segment files that this checkpoint replaced stay on disk while older checkpoints refer to them. Delete
         // the older checkpoints if that frees much space, if space is low, or if purged values must be erased.
-        var freesMuch = checkpoint.ReplacedBytes >= store.StateOptions.SegmentBytes / NotableShare
+        var keepsOnlyNewest = checkpoint.ReplacedBytes >= store.StateOptions.SegmentBytes / NotableShare
             || space.Pressure != DiskPressure.None || eraser.IsErasing;
-        var before = freesMuch ? metadata.Last.Index : SecondNewest(metadata);
-        store.Retain(freesMuch ? 1 : options.SnapshotsRetained, metadata.Last.Index);
+        var before = keepsOnlyNewest ? metadata.Last.Index : SecondNewest(metadata);
+        store.Retain(keepsOnlyNewest ? 1 : options.SnapshotsRetained, metadata.Last.Index);
         eraser.OnSaved(checkpoint, root);
         facts.SnapshotTaken(metadata, bytes);
         inbox.Post(new NodeInput.SnapshotTaken(metadata, bytes, before) { Pressure = space.Pressure });
@@ -166,7 +167,8 @@ internal sealed class SnapshotTaker(
 
     private void OnOutOfSpace(DiskFullException full)
     {
-        if (space.OnCheckpointOutOfSpace())
+        var mayRetryAtOnce = space.OnCheckpointOutOfSpace();
+        if (mayRetryAtOnce)
         {
             Dispose();
             Want();

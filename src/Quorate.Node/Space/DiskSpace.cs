@@ -119,9 +119,12 @@ internal sealed class DiskSpace(
         }
 
         var root = state.Root;
-        var isDue = _requested is not { } last || root.Tables.Floors != last.Floors
+
+        // A disk that has just become full gets a checkpoint at once, and another whenever entries have been applied.
+        var isDue = _requested is not { } last
+            || root.Tables.Floors != last.Floors
             || wal.WrittenBytes - last.WalBytes >= _options.SegmentBytes / 2
-            || (Pressure == DiskPressure.Full && (root.Applied.Index, Pressure) != (last.Applied, last.Pressure));
+            || (Pressure == DiskPressure.Full && (root.Applied.Index != last.Applied || Pressure != last.Pressure));
         if (isDue)
         {
             _requested = (wal.WrittenBytes, root.Tables.Floors, root.Applied.Index, Pressure);
@@ -248,6 +251,7 @@ internal sealed class DiskSpace(
 
     private void LimitWal(long availableBytes)
     {
+        // The WAL is limited only under pressure. On a disk of its own, it may still grow by any amount.
         long? growthBytesMax = null;
         if (Pressure != DiskPressure.None)
         {
@@ -278,7 +282,8 @@ internal sealed class DiskSpace(
     {
         var wanted = Math.Min(target, current + Math.Max(0, spare));
         var growth = wanted - current;
-        if (Math.Abs(growth) <= current / BallastToleranceShare || Now < _resizeTick)
+        var isCloseEnough = Math.Abs(growth) <= current / BallastToleranceShare;
+        if (isCloseEnough || Now < _resizeTick)
         {
             return current;
         }

@@ -71,10 +71,12 @@ internal sealed class MemoryMonitor(MemberOptions options, long? limitBytes, ILo
         var usual = ComputeUsualAlarmBytes(limit);
         var wasHigh = _isHigh;
         var wasShort = IsShort;
-        _usedBytes = store.NativeBytes + tableBytes
-            + (options.InMemory ? store.SegmentBytes : -EstimateFlushableBytes(store));
-        _extendedBytes = ComputeExtendedBytes(
-            store, isCompacted && retainedBytes < usual - Relief(usual), usual, tableBytes);
+
+        // Segments take memory only in an in-memory store. Any other store can free memory by flushing values to disk.
+        var adjustment = options.InMemory ? store.SegmentBytes : -EstimateFlushableBytes(store);
+        _usedBytes = store.NativeBytes + tableBytes + adjustment;
+        var isHistoryFreed = isCompacted && retainedBytes < usual - Relief(usual);
+        _extendedBytes = ComputeExtendedBytes(store, isHistoryFreed, usual, tableBytes);
         _isHigh = Exceeds(usual / 100 * WarningPercent, wasHigh);
         IsShort = _usedBytes >= _extendedBytes && Exceeds(usual, wasShort);
         if (IsShort)

@@ -16,7 +16,8 @@ internal sealed class SpaceExecutor(GroupContext context, ILogger logger)
 
     private readonly PendingProposals _compactions = new(context), _alarms = new(context);
     private readonly List<(string Cause, long UntilTick)> _logged = [];
-    private readonly (long UntilTick, long Bytes)[] _fruitless = new (long, long)[Enum.GetValues<Resource>().Length];
+    private readonly (long UntilTick, long Bytes)[] _emptySearches =
+        new (long, long)[Enum.GetValues<Resource>().Length];
     private long _prefixTick;
 
     /// <summary>Whether compactions are ignored for now, because the last ones have not been applied.</summary>
@@ -30,9 +31,12 @@ internal sealed class SpaceExecutor(GroupContext context, ILogger logger)
         var isCompacting = IsCompacting;
         var isAlarming = _alarms.Any;
         var delaysPrefixes = now < _prefixTick;
-        actions.RemoveAll(action => action is not SpaceAction.Compact compact
-            ? isAlarming
-            : isCompacting || (delaysPrefixes && compact is { Account: >= 0, Cause: not null }));
+        actions.RemoveAll(action => action switch
+        {
+            SpaceAction.Compact { Account: not SpaceShares.Unlimited, Cause: not null } when delaysPrefixes => true,
+            SpaceAction.Compact => isCompacting,
+            _ => isAlarming,
+        });
         foreach (var (member, isRaised, clearsItself) in actions.OfType<SpaceAction.SetAlarm>())
         {
             _alarms.Add(proposals, new AlarmCommand(new(member.Value, AlarmKind.NoSpace), isRaised, clearsItself));
@@ -49,6 +53,8 @@ internal sealed class SpaceExecutor(GroupContext context, ILogger logger)
         return actions;
     }
 
+    // Returns the revision to compact to, or null. A precaution is an early compaction that need not free anything. If
+    // its search finds nothing, it is repeated only after a pause, or once the amount has changed notably.
     // A mass delete can stop a precaution for an hour, and scanning it in every round would delay the node loop.
     private long? Find(SpaceAction.Compact compact, ReadView view)
     {
@@ -58,7 +64,7 @@ internal sealed class SpaceExecutor(GroupContext context, ILogger logger)
         }
 
         var now = context.Clock.Now;
-        ref var last = ref _fruitless[(int)resource];
+        ref var last = ref _emptySearches[(int)resource];
         if (now < last.UntilTick && Math.Abs(bytes - last.Bytes) <= bytes / SearchGrowthShare)
         {
             return null;

@@ -13,6 +13,9 @@ internal sealed class SpaceMonitor(
     // After a leader is found, a member without a report counts as one with disk space for this many election timeouts.
     private const int ReportElections = 3;
 
+    // Keeps a step from shrinking to nothing on a full disk, where every write would then start a round.
+    private const long HeadroomBytesMin = 4 << 20;
+
     // How many election timeouts a compaction gets to show its effect.
     private const int SettlingElections = 2;
 
@@ -58,9 +61,14 @@ internal sealed class SpaceMonitor(
     public bool IsNewlyExpired { get; private set; }
 
     /// <summary>Whether a round should start now, because a write waits or the store has grown by a step.</summary>
-    public bool HasNews => ((_hasWaiting || IsNewlyExpired) && !executor.IsCompacting) || Memory.HasChanged(state.Root)
-        || state.Root.SizeBytes - _measured.Bytes
-            > Math.Min(Limits.QuotaBytes, Math.Max(_measured.HeadroomBytes, 4 << 20)) / SpacePolicy.StepShare;
+    public bool HasNews => IsCompactionWanted || Memory.HasChanged(state.Root) || HasGrownByStep;
+
+    private bool IsCompactionWanted => (_hasWaiting || IsNewlyExpired) && !executor.IsCompacting;
+
+    private bool HasGrownByStep => state.Root.SizeBytes - _measured.Bytes > StepBytes;
+
+    private long StepBytes =>
+        Math.Min(Limits.QuotaBytes, Math.Max(_measured.HeadroomBytes, HeadroomBytesMin)) / SpacePolicy.StepShare;
 
     /// <summary>Returns the budget of a version of the store. All writes that see that version share it.</summary>
     public SpaceBudget BudgetOf(StoreRoot root)
@@ -94,14 +102,21 @@ internal sealed class SpaceMonitor(
         var now = context.Clock.Now;
         var root = state.Root;
         var count = state.Machine.Work.RevokedClaims;
-        _revoked = (count, count > _revoked.Count ? now + context.Options.ElectionTicks : _revoked.UntilTick);
+        if (count > _revoked.Count)
+        {
+            // A claim has just been revoked, so delay new ones for an election timeout.
+            _revoked.UntilTick = now + context.Options.ElectionTicks;
+        }
+
+        _revoked.Count = count;
         _delaysClaims = now < _revoked.UntilTick;
         if (core.Leader == NodeId.None)
         {
             _leaderlessTick = now;
         }
 
-        IsNewlyExpired = (_retention.Tick(root.Revision, now) || IsNewlyExpired) && core.Leader == context.Self
+        var hasMeasured = _retention.Tick(root.Revision, now);
+        IsNewlyExpired = (hasMeasured || IsNewlyExpired) && core.Leader == context.Self
             && _retention.Expired > Math.Max(root.LastCompaction.Value, Revision.Empty.Value);
     }
 
@@ -163,6 +178,8 @@ internal sealed class SpaceMonitor(
         var revisions = root.Revision.Value - root.LastCompaction.Value;
         var usage = CollectUsage(root, cluster, now, revisions);
         _asking = null;
+
+        // The executor skips a compaction while another is in flight, so the expiry then stays pending.
         IsNewlyExpired = IsNewlyExpired && proposals is not null && executor.IsCompacting;
         if (proposals is null)
         {
@@ -212,6 +229,7 @@ internal sealed class SpaceMonitor(
     // Collects the policy's input, which takes the waiting writes.
     private SpaceUsage CollectUsage(StoreRoot root, ClusterVitals cluster, long now, long revisions)
     {
+        // Memory and disk use are left out until the last compaction shows its effect, or they would cause another.
         var isMemorySettled = now >= _memorySettling.UntilTick || revisions >= _memorySettling.Revisions;
         var isDiskSettled =
             (now >= _diskSettling.UntilTick && !IsReclaimingDisk()) || root.SizeBytes >= _diskSettling.Bytes;

@@ -277,6 +277,7 @@ internal static class SpacePolicy
     private static IEnumerable<int> LimitedAccounts(SpaceBudget budget) =>
         Enumerable.Range(0, budget.Policies.Prefixes.Length).Where(at => budget.Policies.Prefixes[at].HasLimit);
 
+    // Compacts the history that is older than the retention. It stops at pins, unless their space is needed.
     private static IEnumerable<Compact> ForRetention(SpaceUsage usage)
     {
         var budget = usage.Budget;
@@ -285,8 +286,8 @@ internal static class SpacePolicy
         var upToPins = Math.Min(usage.ExpiredRevision, UpTo(root, overridesPins: false));
         var pastPins = Math.Min(usage.ExpiredRevision, UpTo(root, overridesPins: true));
         SpaceShares[] resources = [budget.Storage, budget.Memory];
-        var longBytes = SmallPartOf(Math.Min(limits.QuotaBytes, limits.MemoryBytes));
-        var excess = root.CompactableBytes - longBytes;
+        var longHistoryBytes = SmallPartOf(Math.Min(limits.QuotaBytes, limits.MemoryBytes));
+        var excess = root.CompactableBytes - longHistoryBytes;
         var overridesPins = root.Tables.Alarms.StopsPuts || resources.Any(IsCrowded);
 
         // A busy prefix keeps neither the others from the long retention nor their pins from holding history.
@@ -296,7 +297,7 @@ internal static class SpacePolicy
         {
             var needsPinnedSpace = upToPins < pastPins
                 && resources.Any(shares => shares.HistoryOf(account) > shares.FreeBytesOf(account));
-            var isBusy = exceedsLongHistory && budget.Storage.HistoryOf(account) > longBytes / BusyShare;
+            var isBusy = exceedsLongHistory && budget.Storage.HistoryOf(account) > longHistoryBytes / BusyShare;
             if (!CanCompactPrefix(budget))
             {
                 overridesPins |= needsPinnedSpace;
@@ -309,15 +310,15 @@ internal static class SpacePolicy
         }
 
         var upTo = overridesPins ? pastPins : upToPins;
-        var ofAllKeys = ForRetentionOfAllKeys(usage, upTo, excess, longBytes);
+        var ofAllKeys = ForRetentionOfAllKeys(usage, upTo, excess, longHistoryBytes);
         return usage.IsNewlyExpired ? [ofAllKeys, .. ofPrefixes] : [ofAllKeys];
     }
 
     private static bool IsCrowded(SpaceShares shares) =>
         CrowdedShare * shares.HistoryOf(Unlimited) >= shares.Capacity - shares.UsedBytes;
 
-    // A retention that an operator has set is exact. The default one keeps up to longBytes for LongRetention.
-    private static Compact ForRetentionOfAllKeys(SpaceUsage usage, long upTo, long excess, long longBytes)
+    // A retention that an operator has set is exact. The default one keeps up to longHistoryBytes for LongRetention.
+    private static Compact ForRetentionOfAllKeys(SpaceUsage usage, long upTo, long excess, long longHistoryBytes)
     {
         if (!usage.Budget.Limits.CompactsEarly)
         {
@@ -326,7 +327,7 @@ internal static class SpacePolicy
 
         if (excess > 0)
         {
-            var amount = new HistoryAmount(Least: excess, Most: excess + (longBytes / StepShare));
+            var amount = new HistoryAmount(Least: excess, Most: excess + (longHistoryBytes / StepShare));
             return new Compact(Unlimited, upTo, amount);
         }
 

@@ -188,6 +188,8 @@ internal sealed class SpaceShares
     private void Measure(StoreRoot root, bool isMemory)
     {
         var policies = root.Tables.Policies;
+
+        // The revision that a compaction can reach. If nothing can be freed, it is below every prefix's floor.
         var reach = FreeableBytes == 0 ? long.MinValue : root.CompactableUpTo;
         for (var at = 0; at < policies.Prefixes.Length; at++)
         {

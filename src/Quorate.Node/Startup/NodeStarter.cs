@@ -153,11 +153,14 @@ internal static class NodeStarter
     private static void BootstrapAgainIfUnused(MemberOptions options, MemberSeams seams, DataDirectory directory)
     {
         var old = directory.Identity;
-        if (options.InitialCluster.Count < 2 || options.StartsUnconfigured || old.Token.Length == 0)
+        var bootstrapsFromList = options.InitialCluster.Count >= 2 && !options.StartsUnconfigured;
+        var wasBootstrappedFromList = old.Token.Length > 0;
+        if (!bootstrapsFromList || !wasBootstrappedFromList)
         {
             return;
         }
 
+        // A name that the operator did not choose must not replace the stored one.
         if (options.NameIsAssumed && options.Name != old.Name)
         {
             return;
@@ -194,9 +197,14 @@ internal static class NodeStarter
             }
 
             var log = directory.Inspect().Log;
-            return log is { Install: null, Entries.Count: 1, Configs: [var first] } && log.Mark == FirstId
-                && log.HardState == new HardState(FirstId.Term, NodeId.None)
-                && directory.Peers.Count < first.Config.Voters.Length - 1;
+            if (log is not { Install: null, Entries.Count: 1, Configs: [var first] } || log.Mark != FirstId)
+            {
+                return false;
+            }
+
+            var hasInitialTermAndVote = log.HardState == new HardState(FirstId.Term, NodeId.None);
+            var otherVoters = first.Config.Voters.Length - 1;
+            return hasInitialTermAndVote && directory.Peers.Count < otherVoters;
         }
         catch (StorageException)
         {
@@ -235,9 +243,13 @@ internal static class NodeStarter
         }
 
         var snapshot = directory.ListSnapshots().MaxBy(static one => one.ConfigIndex);
-        var config = directory.Inspect().Log.Configs is [.., var last] && !(snapshot?.ConfigIndex > last.Index)
-            ? last.Config
-            : snapshot?.Config;
+        var config = snapshot?.Config;
+        if (directory.Inspect().Log.Configs is [.., var last]
+            && (snapshot is null || last.Index >= snapshot.ConfigIndex))
+        {
+            config = last.Config;
+        }
+
         if (config is not null && Roster.Of(config).Members.Any(member => member.Id != directory.Identity.Member))
         {
             throw new MemberStartException(
@@ -304,6 +316,8 @@ internal static class NodeStarter
         }
     }
 
+    // Returns what can still be read of a damaged log. Returns null if that fails, or if the member has no peer from
+    // which it could get its data again.
     private static LogRemains? FindRemains(IFileSystem files, DataDirectory directory)
     {
         try

@@ -14,11 +14,15 @@ internal static class UnnamedRestore
 {
     private const string DefaultName = "default";
 
-    /// <summary>Gives such a directory the configured name and peer URLs. Does nothing to any other.</summary>
+    /// <summary>
+    /// Gives the configured name and peer URLs to a directory that was restored without a name and has not been used
+    /// since. Does nothing to any other directory.
+    /// </summary>
     /// <exception cref="MemberStartException">The settings describe a cluster of several members.</exception>
     public static void Adopt(MemberOptions options, DataDirectory directory)
     {
-        if (FindUnused(directory) is not { } latest || Roster.Of(latest.Config).Members is not [var self])
+        var latest = FindConfigOfUnusedRestore(directory);
+        if (latest is null || Roster.Of(latest.Config).Members is not [var self])
         {
             return;
         }
@@ -51,8 +55,9 @@ internal static class UnnamedRestore
         }
     }
 
-    // Returns the last entry of such a directory, which is always a configuration.
-    private static ConfigEntry? FindUnused(DataDirectory directory)
+    // Returns the latest configuration of a directory that was restored without a name and has not been used since.
+    // Returns null for any other directory.
+    private static ConfigEntry? FindConfigOfUnusedRestore(DataDirectory directory)
     {
         try
         {
@@ -61,24 +66,28 @@ internal static class UnnamedRestore
                 return null;
             }
 
-            // Check the snapshots before reading the log, which may be large.
+            // Such a restore writes one snapshot, with one voter, at the first entry. Check that before reading the
+            // log, which may be large.
             var snapshots = directory.ListSnapshots();
             if (snapshots is not [{ Config.Voters.Length: 1 } only] || only.Last != NodeStarter.FirstId)
             {
                 return null;
             }
 
+            // A member that has used the directory has held an election, which raised the term.
             var log = directory.Inspect().Log;
             if (log.HardState.Term != NodeStarter.FirstId.Term)
             {
                 return null;
             }
 
+            // The log has a newer configuration than the snapshot if an earlier call of Adopt was interrupted.
             return log.Configs is [.., var last] ? last : new ConfigEntry(only.ConfigIndex, only.Config);
         }
         catch (DamageException damage) when (!damage.MayPass)
         {
-            // The normal startup path reports or repairs the damage.
+            // The damage is permanent, and the normal startup path reports or repairs it. A read error may be transient
+            // (MayPass), so it is not caught.
             return null;
         }
     }

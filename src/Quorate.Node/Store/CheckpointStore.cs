@@ -105,8 +105,11 @@ internal sealed class CheckpointStore
     public bool DeleteGarbage(bool isPaced = false)
     {
         var changes = Changes;
-        isPaced &= StateOptions.SegmentBytes > FreedBytesPerTick && _garbage.Count <= PacedFilesMax;
-        if ((_garbage.Count == 0 && changes == _cleanedAt) || (isPaced && _pauseTicks > 0))
+
+        // Small files need no pacing, and a long backlog cannot afford it.
+        var paces = isPaced && StateOptions.SegmentBytes > FreedBytesPerTick && _garbage.Count <= PacedFilesMax;
+        var isClean = _garbage.Count == 0 && changes == _cleanedAt;
+        if (isClean || (paces && _pauseTicks > 0))
         {
             return false;
         }
@@ -116,12 +119,16 @@ internal sealed class CheckpointStore
             if (_garbage.TryPeek(out var id))
             {
                 _pauseTicks = 1;
-                if (!isPaced || !Segments.TryShorten(id, FreedBytesPerTick))
+                var isShortened = paces && Segments.TryShorten(id, FreedBytesPerTick);
+                if (!isShortened)
                 {
                     // If the segment keeps its values in a hard-linked WAL file, that file is freed all at once rather
                     // than gradually. Pause longer afterwards, to keep the average rate near FreedBytesPerTick.
-                    var isLarge = isPaced && Segments.HasLinkFiles(id);
-                    _pauseTicks += isLarge ? StateOptions.SegmentBytes / FreedBytesPerTick : 0;
+                    if (paces && Segments.HasLinkFiles(id))
+                    {
+                        _pauseTicks += StateOptions.SegmentBytes / FreedBytesPerTick;
+                    }
+
                     Segments.Delete(_garbage.Dequeue());
                 }
 

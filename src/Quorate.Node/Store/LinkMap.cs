@@ -54,6 +54,7 @@ internal sealed class LinkMap(int fileBytes)
     /// </summary>
     public (bool IsLinked, long Offset, int Length) Locate(long offset, int length)
     {
+        // Find the first linked extent that starts after the offset. Only the one before it can contain the offset.
         var found = _starts.BinarySearch((int)Math.Min(offset, int.MaxValue));
         var next = found < 0 ? ~found : found + 1;
         if (next > 0)
@@ -62,13 +63,18 @@ internal sealed class LinkMap(int fileBytes)
             var extent = _extents[next - 1];
             if (into < extent.Length)
             {
-                return (true, extent.FileOffset + into, (int)Math.Min(length, extent.Length - into));
+                return (IsLinked: true, extent.FileOffset + into, (int)Math.Min(length, extent.Length - into));
             }
         }
 
-        return next < _starts.Count
-            ? (false, offset - _extents[next].LinkedBefore, (int)Math.Min(length, _starts[next] - offset))
-            : (false, offset - LinkedBytes, length);
+        // The segment's own file lacks the linked bytes before the offset.
+        if (next < _starts.Count)
+        {
+            var untilNextExtent = (int)Math.Min(length, _starts[next] - offset);
+            return (IsLinked: false, offset - _extents[next].LinkedBefore, untilNextExtent);
+        }
+
+        return (IsLinked: false, offset - LinkedBytes, length);
     }
 
     /// <summary>Encodes two copies of the map in separate pages, so that it survives a bad sector.</summary>

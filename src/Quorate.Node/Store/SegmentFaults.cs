@@ -69,9 +69,19 @@ internal sealed class SegmentFaults(ulong id, string path)
     {
         lock (_gate)
         {
-            var isNew = (_hasScanBegun || _values.Count < ValuesBeforeScanMax) && _values.TryAdd(offset, value);
-            _needsScan |= isNew;
-            return isNew && _values.Count == 1;
+            if (!_hasScanBegun && _values.Count >= ValuesBeforeScanMax)
+            {
+                // The pending scan of the file will find this value again.
+                return false;
+            }
+
+            if (!_values.TryAdd(offset, value))
+            {
+                return false;
+            }
+
+            _needsScan = true;
+            return _values.Count == 1;
         }
     }
 

@@ -48,7 +48,11 @@ internal sealed partial class SegmentFile
         var error = FindReadError(offset, offset + row.ValueLength);
         var what = error is null ? $"checksum mismatch in {name}" : $"{name} cannot be read ({error.Message})";
         var (source, at, _) = Locate(offset, row.ValueLength);
-        what += Link is null ? "" : $" (stored at offset {at} of {Path.GetFileName(source.Path)})";
+        if (Link is not null)
+        {
+            what += $" (stored at offset {at} of {Path.GetFileName(source.Path)})";
+        }
+
         var faults = EnsureFaults();
         if (faults.Find(offset) is null)
         {
@@ -76,7 +80,10 @@ internal sealed partial class SegmentFile
 
         var bytes = new byte[length];
         var end = offset + Read(offset, bytes);
-        return end == offset + length || end >= Length || IsBadBlock(end) ? bytes : null;
+
+        // A short read is final only at the end of the file or at a bad block. Any other failure may be transient.
+        var isFinal = end == offset + length || end >= Length || IsBadBlock(end);
+        return isFinal ? bytes : null;
     }
 
     /// <inheritdoc/>
@@ -95,7 +102,9 @@ internal sealed partial class SegmentFile
             store.Report(faults, new StorageFact.SegmentDamaged(faults.Path, what, IsValue: false));
         }
 
-        return new DamageException(faults.Path, offset, what, bad is not null && IsBadBlock(bad.Offset) ? null : error);
+        // An inner exception marks the damage as possibly transient, so a confirmed bad block gets none.
+        var isPermanent = bad is not null && IsBadBlock(bad.Offset);
+        return new DamageException(faults.Path, offset, what, isPermanent ? null : error);
     }
 
     private SegmentFaults EnsureFaults() =>
@@ -116,7 +125,9 @@ internal sealed partial class SegmentFile
         }
         catch (StorageException fault)
         {
-            _badBlock = new BadBlock(Link is null ? (offset + done) & -BlockBytes : offset + done, fault);
+            // Round down to the start of the block, except in a linked segment, whose offsets are not file offsets.
+            var failedAt = offset + done;
+            _badBlock = new BadBlock(Link is null ? failedAt & -BlockBytes : failedAt, fault);
         }
 
         return done;
@@ -129,7 +140,11 @@ internal sealed partial class SegmentFile
     private bool IsBadBlock(long offset)
     {
         var (source, start, _) = Locate(offset, 1);
-        var other = source != file || start >= BlockBytes ? 0 : Link?.Map.FirstOffset ?? Length - 1;
+
+        // Compare with the first byte. If that is in the suspect block, use the first linked byte, or else the last
+        // byte.
+        var isInFirstBlock = source == file && start < BlockBytes;
+        var other = isInFirstBlock ? (Link?.Map.FirstOffset ?? Length - 1) : 0;
         return CanRead(other) && !CanRead(offset) && CanRead(other);
 
         bool CanRead(long at) => Read(at, stackalloc byte[1]) == 1;

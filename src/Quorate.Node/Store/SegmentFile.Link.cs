@@ -27,7 +27,8 @@ internal sealed partial class SegmentFile
     {
         if (!_hasTriedLink)
         {
-            (_hasTriedLink, Link) = (true, store.TryLink(id, source));
+            Link = store.TryLink(id, source);
+            _hasTriedLink = true;
         }
 
         if (Link is not { } link)

@@ -53,12 +53,15 @@ internal sealed partial class SegmentFile(SegmentStore store, ulong id, IFile fi
         try
         {
             var done = 0;
-            for (var isShort = false; !isShort && done < target.Length;)
+            while (done < target.Length)
             {
                 var piece = Locate(offset + done, target.Length - done);
                 var read = piece.File.Read(piece.Offset, target.Slice(done, piece.Length));
-                done = done + read;
-                isShort = read < piece.Length;
+                done += read;
+                if (read < piece.Length)
+                {
+                    break;
+                }
             }
 
             return done;

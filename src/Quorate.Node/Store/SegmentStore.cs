@@ -123,7 +123,8 @@ internal sealed class SegmentStore : IRecordStore
             // If the WAL file is gone, a snapshot from the leader has just replaced the log.
             if (_canLink && Files.FileExists(source.Path))
             {
-                _canLink = ++_linkFailures < LinkFailuresMax;
+                _linkFailures++;
+                _canLink = _linkFailures < LinkFailuresMax;
                 _directory.Report(new StorageFact.ValuesCopied(fault.Message, IsUntilRestart: !_canLink));
             }
 

@@ -25,13 +25,17 @@ internal sealed class ValueLinker(CheckpointStore store, Wal wal, LogStore log, 
     {
         var unflushed = machine.Stats.UnflushedBytes;
         var usual = (long)machine.Options.SegmentBytes;
-        if (!IsMostOf(machine.Table.Segments?.Logged.Bytes ?? 0, Math.Max(unflushed, usual)) || !CanLink)
+        var isMostlyLargeValues = IsMostOf(machine.Table.Segments?.Logged.Bytes ?? 0, Math.Max(unflushed, usual));
+        if (!isMostlyLargeValues || !CanLink)
         {
             return unflushed >= usual;
         }
 
+        // Wait for the start of a WAL file, where the fewest values must be copied, but for at most half a segment
+        // more.
         var (file, offset) = log.Locate(new LogIndex(machine.Applied.Index));
-        return unflushed >= usual * 3 / 2 || offset <= file?.Length / StartShare;
+        var isOverdue = unflushed >= usual * 3 / 2;
+        return isOverdue || offset <= file?.Length / StartShare;
     }
 
     /// <summary>
@@ -52,7 +56,8 @@ internal sealed class ValueLinker(CheckpointStore store, Wal wal, LogStore log, 
             }
 
             var fileBytes = store.StateOptions.LinksAllValues ? 0 : file.Length;
-            if (IsMostOf(group.Sum(static located => located.Value.Length), fileBytes) && wal.TryReserveForLink(file))
+            var isWorthLinking = IsMostOf(group.Sum(static located => located.Value.Length), fileBytes);
+            if (isWorthLinking && wal.TryReserveForLink(file))
             {
                 Action<long, string> report = (offset, what) => log.ReportDamage(file, offset, what);
                 foreach (var (value, entry) in group)

@@ -84,7 +84,8 @@ internal sealed class DirectorySalvage
 
         return best!;
 
-        static (int, long, int) Rank(SalvagedState state) => (
+        // Lower is better. The fields are compared in order.
+        static (int Gaps, long DroppedKeys, int DoubtfulVersions) Rank(SalvagedState state) => (
             state.Losses.Gaps.Count,
             state.Machine.Stats.Keys - state.CountKeys(keepsUncertain: false),
             state.Losses.Lost.Count + state.Losses.Uncertain.Count);
@@ -102,6 +103,8 @@ internal sealed class DirectorySalvage
                 _source.Directory, 0, $"neither a snapshot nor the WAL has entries {_newest.Index.Next} to {trimmed}");
         }
 
+        // A gap before the log, together with segments that are newer than any listed one, shows that the root of a
+        // later checkpoint is lost.
         var listedMax = root?.Segments.Select(static segment => segment.Id).DefaultIfEmpty().Max() ?? 0;
         var isRootMissing = trimmed > _newest.Index && _segments.Exists(id => id > listedMax);
         var usable = _snapshots.Append((Last: EntryId.Zero, Root: null))
@@ -113,14 +116,31 @@ internal sealed class DirectorySalvage
         }
 
         var applied = LogIndex.Max(_newest.Index, trimmed);
-        return root is null && latest != EntryId.Zero && _segments.Count == 0
+
+        // No starting point is complete. Use a single-file snapshot if there is nothing else, and otherwise the
+        // segments.
+        var hasOnlySingleFile = root is null && latest != EntryId.Zero && _segments.Count == 0;
+        return hasOnlySingleFile
             ? [state => Fill(state, latest, root)]
             : [state => LoaderOf(state).LoadWithoutRoot(_segments, applied, root)];
     }
 
-    private bool ReachesNewest(EntryId from) => from == _newest
-        || (_log.Entries.Any(entry => entry.Id == _newest) && _newest.Index - from.Index
-            == _log.Entries.Count(entry => entry.Id.Index > from.Index && entry.Id.Index <= _newest.Index));
+    // Whether the log has every entry after `from`, up to the last entry of the newest snapshot.
+    private bool ReachesNewest(EntryId from)
+    {
+        if (from == _newest)
+        {
+            return true;
+        }
+
+        if (!_log.Entries.Any(entry => entry.Id == _newest))
+        {
+            return false;
+        }
+
+        var present = _log.Entries.Count(entry => entry.Id.Index > from.Index && entry.Id.Index <= _newest.Index);
+        return present == _newest.Index - from.Index;
+    }
 
     private SalvagedState Replay(Action<SalvagedState> fill, LogIndex? upTo)
     {
@@ -135,8 +155,8 @@ internal sealed class DirectorySalvage
                 ? entry.Id != _newest
                 : entry.Id.Index > _newest.Index && entry.Id.Term < _newest.Term);
             var replay = new SalvageReplay(state.Machine, state.Losses);
-            replay.Run(isLogVoid ? [] : _log.Entries, upTo ?? LogIndex.Max(
-                _newest.Index, isLogVoid ? LogIndex.Zero : _log.Last.Index));
+            var logEnd = isLogVoid ? LogIndex.Zero : _log.Last.Index;
+            replay.Run(isLogVoid ? [] : _log.Entries, upTo ?? LogIndex.Max(_newest.Index, logEnd));
             if (_log.IsEndUnknown && upTo is null)
             {
                 replay.AddGap($"log entries after {state.Machine.Applied.Index} may be lost");

@@ -59,6 +59,8 @@ internal sealed class SalvageLoader(SalvageSource source, StateMachine machine, 
             .ThenBy(static segment => segment.Read(segment.Rows[0]).Version.SubRevision))
         {
             Add(segment, new VersionId(long.MaxValue, 0));
+
+            // Recreate each lease that a key refers to and the table lacks. Id 0 means that the key has no lease.
             leases = segment.Rows.Select(row => segment.Read(row).Version.Lease).Aggregate(
                 leases,
                 static (table, id) => id == 0 || table.TryGet(id, out _)
@@ -109,6 +111,7 @@ internal sealed class SalvageLoader(SalvageSource source, StateMachine machine, 
         _unverified.Clear();
     }
 
+    // Loads those of a segment's versions that come after the last loaded one and before `before`.
     private void Add(SegmentSalvage segment, VersionId before)
     {
         var offsets = new List<int>();
@@ -121,8 +124,13 @@ internal sealed class SalvageLoader(SalvageSource source, StateMachine machine, 
             if (_last.IsBefore(id) && id.IsBefore(before))
             {
                 _last = id;
-                firstRevision = offsets.Count == 0 ? id.Revision : firstRevision;
-                machine.Table.Add(row, ++_rows);
+                if (offsets.Count == 0)
+                {
+                    firstRevision = id.Revision;
+                }
+
+                _rows++;
+                machine.Table.Add(row, _rows);
                 offsets.Add(place.ValueOffset);
                 if (!place.IsIntact)
                 {

@@ -71,6 +71,7 @@ internal sealed class SalvageLosses
     /// <summary>Fills <see cref="Lost"/> and <see cref="Uncertain"/> from the final state.</summary>
     public void Resolve(ReadView view)
     {
+        // The keys whose latest version so far is damaged or in doubt. A later version of the key clears the suspicion.
         var suspects = new SortedDictionary<ReadOnlyMemory<byte>, VersionId>(KeyRange.Order);
         foreach (var (version, _) in view.ReadVersions(static (_, _) => false, VersionSet.All))
         {
@@ -86,8 +87,14 @@ internal sealed class SalvageLosses
                 _doubtedKeys.Remove(key);
             }
 
-            if (!version.IsDelete && (IsDamaged(id) || _doubtedKeys.ContainsKey(key)
-                || _doubtedVersions.Exists(range => range.After.IsBefore(id) && id.IsBefore(range.Before))))
+            if (version.IsDelete)
+            {
+                continue;
+            }
+
+            var isSuspect = IsDamaged(id) || _doubtedKeys.ContainsKey(key)
+                || _doubtedVersions.Exists(range => range.After.IsBefore(id) && id.IsBefore(range.Before));
+            if (isSuspect)
             {
                 suspects[key] = id;
             }

@@ -86,6 +86,7 @@ internal sealed class SalvageReplay(StateMachine machine, SalvageLosses losses) 
         }
     }
 
+    // Applies an entry. If its effect may differ from the original one, marks the keys that it writes as uncertain.
     private void Replay(SalvagedRecord entry)
     {
         using var before = machine.OpenView();
@@ -101,6 +102,7 @@ internal sealed class SalvageReplay(StateMachine machine, SalvageLosses losses) 
             return;
         }
 
+        // A successful write without conditions has the same effect whatever was lost before it.
         if (isKnown && _error == ApplyError.None && IsUnconditional(command))
         {
             return;

@@ -21,11 +21,12 @@ internal sealed class SegmentRemains(SalvageFiles files, string path, ulong id)
         // A segment may keep some of its values in a WAL file instead of its own file. `gap` is their size: the
         // segment's length according to the checkpoint, minus the length of its own file. This works even if the WAL
         // file and the value map are lost, provided that the segment's own file still ends with an intact index.
-        var gap = info is not null && own.Length >= info.IndexBytes
-            && StateFormat.Checksum(0, own.AsSpan(^info.IndexBytes)) == info.IndexChecksum
-            ? info.FileBytes - own.Length
-            : 0;
-        if (own.Length == info?.FileBytes || (gap <= 0 && !SegmentLink.Exists(files.CreateOverlay(), path)))
+        var endsWithIndex = info is not null && own.Length >= info.IndexBytes
+            && StateFormat.Checksum(0, own.AsSpan(^info.IndexBytes)) == info.IndexChecksum;
+        var gap = endsWithIndex ? info!.FileBytes - own.Length : 0;
+        var isSelfContained =
+            own.Length == info?.FileBytes || (gap <= 0 && !SegmentLink.Exists(files.CreateOverlay(), path));
+        if (isSelfContained)
         {
             return own;
         }

@@ -91,15 +91,24 @@ internal sealed class SegmentSalvage
     {
         for (var at = 0; at < bytes.Length; at++)
         {
-            if (IsWellFormed(bytes[at..]) && Walk(bytes, at, out var end) is [.., var last] positions)
+            if (!IsWellFormed(bytes[at..]))
             {
-                if (end == bytes.Length)
-                {
-                    return positions;
-                }
-
-                at = last;
+                continue;
             }
+
+            var positions = Walk(bytes, at, out var end);
+            if (positions.Count == 0)
+            {
+                continue;
+            }
+
+            if (end == bytes.Length)
+            {
+                return positions;
+            }
+
+            // A walk from any later entry of this sequence would stop at the same place.
+            at = positions[^1];
         }
 
         return [];
@@ -114,21 +123,31 @@ internal sealed class SegmentSalvage
 
         var row = SegmentRow.Read(entry);
         var version = row.Version;
-        return version.ModRevision > 0 && (version.IsTombstone
+        if (version.ModRevision <= 0)
+        {
+            return false;
+        }
+
+        return version.IsTombstone
             ? version is { CreateRevision: 0, Version: 0, Lease: 0 } && row.ValueLength == 0
-            : version is { CreateRevision: > 0, Version: > 0 } && version.CreateRevision <= version.ModRevision);
+            : version is { CreateRevision: > 0, Version: > 0 } && version.CreateRevision <= version.ModRevision;
     }
 
     private bool VerifyIndex(SalvageFiles files, string path)
     {
         var start = _remains.Locate(Info.IndexOffset).Offset;
+
+        // The difference between the checksums can locate one wrong byte. Try that correction.
         var syndrome = StateFormat.Checksum(0, _index) ^ Info.IndexChecksum;
         var correction = CrcCorrection.Find(_index.Length, syndrome);
         correction?.Flip(_index);
         var positions = Walk(_index, 0, out var end);
-        if ((syndrome != 0 && correction is null) || end != _index.Length || positions.Count != Info.Rows
-            || SumValues(positions) != Info.IndexOffset - SegmentInfo.Magic.Length)
+        var matchesChecksum = syndrome == 0 || correction is not null;
+        var isValid = matchesChecksum && end == _index.Length && positions.Count == Info.Rows
+            && SumValues(positions) == Info.IndexOffset - SegmentInfo.Magic.Length;
+        if (!isValid)
         {
+            // A second flip undoes the correction.
             correction?.Flip(_index);
             files.Report(path, start, "checksum mismatch in the segment's index");
             return false;
@@ -166,7 +185,8 @@ internal sealed class SegmentSalvage
         foreach (var at in positions)
         {
             var row = SegmentRow.Read(_index.AsSpan(at));
-            if ((uint)ordinal >= Info.Rows || !Info.IsDead(ordinal))
+            var isKnownDead = (uint)ordinal < Info.Rows && Info.IsDead(ordinal);
+            if (!isKnownDead)
             {
                 var isIntact = offset >= 0 && offset + row.ValueLength <= Info.IndexOffset
                     && !_remains.IsUnreadable(offset, row.ValueLength)
@@ -174,8 +194,8 @@ internal sealed class SegmentSalvage
                 rows.Add(new Row(at, (int)offset, isIntact));
             }
 
-            ordinal = ordinal + 1;
-            offset = offset + row.ValueLength;
+            ordinal++;
+            offset += row.ValueLength;
         }
 
         return rows;
