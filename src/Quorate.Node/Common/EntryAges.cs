@@ -44,7 +44,14 @@ internal sealed class EntryAges
             while (low < high)
             {
                 var middle = (low + high) >> 1;
-                (low, high) = _samples[middle].Index < index ? (middle + 1, high) : (low, middle);
+                if (_samples[middle].Index < index)
+                {
+                    low = middle + 1;
+                }
+                else
+                {
+                    high = middle;
+                }
             }
 
             return low == _samples.Count ? 0 : Math.Max(0, nowMs - _samples[low].Ms);
@@ -58,13 +65,15 @@ internal sealed class EntryAges
         var kept = 1;
         for (var i = 1; i < _samples.Count; i++)
         {
-            var next = i + 1 < _samples.Count ? _samples[i + 1].Ms : long.MaxValue;
-            if (next == long.MaxValue || next - _samples[kept - 1].Ms > (nowMs - next) / PartOfAge)
+            var isNewest = i == _samples.Count - 1;
+            if (isNewest || IsGapTooWide(_samples[kept - 1].Ms, _samples[i + 1].Ms))
             {
                 _samples[kept++] = _samples[i];
             }
         }
 
         _samples.RemoveRange(kept, _samples.Count - kept);
+
+        bool IsGapTooWide(long previousMs, long nextMs) => nextMs - previousMs > (nowMs - nextMs) / PartOfAge;
     }
 }

@@ -184,8 +184,13 @@ internal sealed class Inbox(InboxBounds bounds, ICompletionDispatcher? dispatche
     {
         lock (_gate)
         {
-            if (_isClosed || _proposals.Count >= bounds.RequestsMax
-                || (_proposals.Count > 0 && _proposalBytes + proposal.Command.Length > bounds.RequestBytesMax))
+            if (_isClosed || _proposals.Count >= bounds.RequestsMax)
+            {
+                return false;
+            }
+
+            // An empty queue accepts any size, or a proposal above the byte limit could never be made.
+            if (_proposals.Count > 0 && _proposalBytes + proposal.Command.Length > bounds.RequestBytesMax)
             {
                 return false;
             }

@@ -139,7 +139,8 @@ public sealed class HostRunner : IAsyncDisposable
         {
             while (Volatile.Read(ref _disposed) == 0)
             {
-                if (_ticker.Run() is { Ticks: > 0 } sleep)
+                var sleep = _ticker.Run();
+                if (sleep > TimeSpan.Zero)
                 {
                     _tickSignal.WaitOne(sleep);
                 }

@@ -141,7 +141,7 @@ public sealed partial class NodeHost : IHostedMember, IDisposable
         var status = Status;
         Become(
             new IdentityStep.BeginCluster(name, peerUrls),
-            status.NodeState == NodeState.Alone && status.Name == name && IsAt(status, peerUrls),
+            isAlreadyDone: status.NodeState == NodeState.Alone && status.Name == name && IsAt(status, peerUrls),
             waiter);
     }
 
@@ -239,7 +239,7 @@ public sealed partial class NodeHost : IHostedMember, IDisposable
         }
     }
 
-    private void Become(IdentityStep step, bool isSo, IChangeWaiter waiter)
+    private void Become(IdentityStep step, bool isAlreadyDone, IChangeWaiter waiter)
     {
         ArgumentNullException.ThrowIfNull(waiter);
         var member = _member;
@@ -250,7 +250,7 @@ public sealed partial class NodeHost : IHostedMember, IDisposable
             return;
         }
 
-        if (isSo)
+        if (isAlreadyDone)
         {
             waiter.Completed(ChangeOutcome.Done(member.Self));
             return;
@@ -317,12 +317,13 @@ public sealed partial class NodeHost : IHostedMember, IDisposable
     {
         lock (_gate)
         {
-            var step = _isStopping || _hasFailed ? null : _pending;
-            if (step is not null)
+            if (_isStopping || _hasFailed)
             {
-                _pending = null;
+                return null;
             }
 
+            var step = _pending;
+            _pending = null;
             return step;
         }
     }

@@ -159,6 +159,8 @@ internal sealed class StreamMonitor
                 _ = _source.CancelAsync();
             }
 
+            // New calls get a fresh signal once the fault is over. Those that may begin without a leader get one at
+            // once.
             if (_source.IsCancellationRequested && (fault is null || need == StreamNeeds.EventualLeader))
             {
                 _source = new CancellationTokenSource();

@@ -36,16 +36,21 @@ internal sealed class LeaseCheckpointer(LeaseClock clock, MemberTime time) : IPr
         {
             // The time written to the log is this member's lease clock plus an offset. In a new term, choose the offset
             // so that this time continues from where the previous leader left off.
-            (_term, _offsetMs, _marked) = (state.Applied.Term, clock.ReplicatedMs(checkpoints) - clock.NowMs, null);
+            _offsetMs = clock.ReplicatedMs(checkpoints) - clock.NowMs;
+            _term = state.Applied.Term;
+            _marked = null;
         }
 
+        // A checkpoint names the applied index (a mark) only if the leases have changed since the last one.
         var needsMark = leases != _marked;
         if (_isInFlight || MsUntilDue(state) > 0)
         {
             return null;
         }
 
-        (_proposedMs, _marked, _isInFlight) = (time.NowMs, leases, true);
+        _proposedMs = time.NowMs;
+        _marked = leases;
+        _isInFlight = true;
         return CommandCodec.ToBytes(new LeaseCheckpointCommand(
             _term, clock.NowMs + _offsetMs, needsMark ? state.Applied.Index : 0, time.WallMs));
     }

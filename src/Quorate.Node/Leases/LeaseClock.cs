@@ -118,7 +118,10 @@ internal sealed class LeaseClock(MemberTime time, MemberOptions options)
         var heard = voters.Contains(leader.Self) ? 1 : 0;
         foreach (var follower in leader.Followers)
         {
-            heard += IsRecent(follower.TicksSinceContact) && voters.Contains(follower.Id) ? 1 : 0;
+            if (IsRecent(follower.TicksSinceContact) && voters.Contains(follower.Id))
+            {
+                heard++;
+            }
         }
 
         return voters.IsEmpty || heard > voters.Length / 2;

@@ -98,7 +98,8 @@ internal sealed class LeaseExpirer(LeaseClock clock) : IProposalWaiter
         Scan(state, commands);
         if (clock.IsRunning && !state.Tables.Alarms.StopsWrites)
         {
-            ExpireDue(leases, checkpoints, state.FeatureLevel < Stamp.FirstLevel ? 0 : clusterTimeMs, commands);
+            var supportsStamps = state.FeatureLevel >= Stamp.FirstLevel;
+            ExpireDue(leases, checkpoints, stampMs: supportsStamps ? clusterTimeMs : 0, commands);
         }
 
         Interlocked.Add(ref _inFlight, commands.Count);
@@ -142,10 +143,13 @@ internal sealed class LeaseExpirer(LeaseClock clock) : IProposalWaiter
     {
         var nowMs = clock.NowMs;
         var commandsMax = InFlightMax - Volatile.Read(ref _inFlight);
-        for (var left = LeasesPerTick;
-             left > 0 && commands.Count < commandsMax && _queue.TryPeek(out var id, out var dueMs) && dueMs <= nowMs;
-             left--)
+        for (var left = LeasesPerTick; left > 0 && commands.Count < commandsMax; left--)
         {
+            if (!_queue.TryPeek(out var id, out var dueMs) || dueMs > nowMs)
+            {
+                return;
+            }
+
             if (!leases.TryGet(id, out var lease))
             {
                 _queue.Dequeue();

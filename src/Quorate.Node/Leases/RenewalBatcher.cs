@@ -34,8 +34,14 @@ internal sealed class RenewalBatcher(GroupContext context, StateInUse store)
             TakeRenewals(proposals);
         }
 
-        if (_waiting.Count == 0 || (Volatile.Read(ref _inFlight) >= InFlightMax && _proposedTick == context.Clock.Now
-            && _waiting.Count < RenewalsMax))
+        if (_waiting.Count == 0)
+        {
+            return;
+        }
+
+        // While enough batches are in flight, renewals gather until the next tick or until they fill a batch.
+        var isAtLimit = Volatile.Read(ref _inFlight) >= InFlightMax;
+        if (isAtLimit && _proposedTick == context.Clock.Now && _waiting.Count < RenewalsMax)
         {
             return;
         }

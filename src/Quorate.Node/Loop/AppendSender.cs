@@ -97,7 +97,14 @@ internal sealed class AppendSender(
         for (var i = 0; i < _waiting.Count; i++)
         {
             var append = _waiting[i];
-            if (Leads(append.Term) && (IsWaiting(append.To, kept) || !TryStart(append)))
+            if (!Leads(append.Term))
+            {
+                continue;
+            }
+
+            // An append must not overtake an earlier one that still waits for the same peer.
+            var hasStarted = !IsWaiting(append.To, amongFirst: kept) && TryStart(append);
+            if (!hasStarted)
             {
                 _waiting[kept++] = append;
             }
@@ -106,6 +113,8 @@ internal sealed class AppendSender(
         _waiting.RemoveRange(kept, _waiting.Count - kept);
     }
 
+    // Sends an append, or starts reading its entries from disk. Returns false if it must wait for an earlier read for
+    // the same peer, or for its turn to send a large entry.
     private bool TryStart(in AppendToSend append)
     {
         if (!entries.TryResolve(append.Range, _records))
@@ -121,7 +130,11 @@ internal sealed class AppendSender(
             return false;
         }
 
-        _maySendLarge &= !isLarge;
+        if (isLarge)
+        {
+            _maySendLarge = false;
+        }
+
         link.SendAppend(append, _records);
         return true;
     }

@@ -218,8 +218,8 @@ internal sealed class ApplyLoop : IApplySink, IDisposable
         if (_compacting && _uncompactedBytes * LookedAtPerWritten >= _context.Options.CompactStepBytes)
         {
             // A continuous stream of entries must not starve compaction.
-            _uncompactedBytes -= _context.Options.CompactStepBytes / LookedAtPerWritten
-                / (_state.IsMemoryLow ? LowMemorySpeedup : 1);
+            var speedup = _state.IsMemoryLow ? LowMemorySpeedup : 1;
+            _uncompactedBytes -= _context.Options.CompactStepBytes / LookedAtPerWritten / speedup;
             return StepCompaction();
         }
 
@@ -319,6 +319,7 @@ internal sealed class ApplyLoop : IApplySink, IDisposable
                 return;
             }
 
+            // The batch now starts at the entry that stalled. Continue with the entries before it.
             range = new EntryRange(range.First, batch.Range.First.Previous);
         }
 
@@ -348,6 +349,7 @@ internal sealed class ApplyLoop : IApplySink, IDisposable
         Array.Clear(_results, 0, headers.Length);
         Array.Clear(_entries, 0, headers.Length);
 
+        // A stalled batch still needs its records, so it is reported as number 0, which acknowledges no batch.
         var number = 0UL;
         if (applied == batch.Range.Last)
         {
@@ -368,7 +370,10 @@ internal sealed class ApplyLoop : IApplySink, IDisposable
     {
         var next = new LogIndex(_state.Machine.Applied.Index).Next;
         var applied = records.GetRange(0, (int)(next - batch.Range.First));
-        if (_stalled is null || applied.Count > 0)
+
+        // Log a stall once, and only if it stays at the same entry for a while.
+        var isNewStall = _stalled is null || applied.Count > 0;
+        if (isNewStall)
         {
             _logStallTick = _context.Clock.Now + (StallElectionsUnlogged * _context.Options.ElectionTicks);
         }
@@ -380,7 +385,8 @@ internal sealed class ApplyLoop : IApplySink, IDisposable
 
         records.RemoveRange(0, applied.Count);
         batch.Range = new EntryRange(next, batch.Range.Last);
-        (_stalled, _state.IsStuck) = (batch, true);
+        _stalled = batch;
+        _state.IsStuck = true;
         return applied;
     }
 

@@ -15,6 +15,7 @@ internal sealed partial class NodeLoop
     /// <summary>How many of the next ticks may be delivered late, because nothing is due in them.</summary>
     public int IdleTicks { get; private set; }
 
+    // Records whether anything but routine heartbeats and health reports has happened since the last tick.
     private void NoteActivity()
     {
         if (_turn.Ticks > 0)
@@ -29,10 +30,15 @@ internal sealed partial class NodeLoop
         {
             // A second heartbeat within a tick is for a read at the leader, and many more may follow.
             var kind = PeerFrame.KindOf(_turn.Frames[i].Body.Span);
-            _isActive = kind == PeerFrameKind.HeartbeatRequest
-                ? _hasHeartbeat
-                : kind is not (PeerFrameKind.HeartbeatResponse or PeerFrameKind.Vitals);
-            _hasHeartbeat |= kind == PeerFrameKind.HeartbeatRequest;
+            if (kind == PeerFrameKind.HeartbeatRequest)
+            {
+                _isActive = _hasHeartbeat;
+                _hasHeartbeat = true;
+            }
+            else
+            {
+                _isActive = kind is not (PeerFrameKind.HeartbeatResponse or PeerFrameKind.Vitals);
+            }
         }
     }
 

@@ -130,16 +130,20 @@ internal sealed partial class NodeLoop
             return;
         }
 
-        var isAlone = _core.Config.Config.Voters.Length == 1 && _context.Options.SnapshotsRetained > 1;
-        var usual = _core.SpareCatchingUp(
-            TrimIndexKeeping(isAlone ? taken.Before : last, options.KeepEntries, options.SnapshotLogBytes),
-            Math.Max(_context.Options.SnapshotLogBytes, taken.Bytes),
-            absentBytesMax: taken.Bytes > _context.Options.SnapshotLogBytes
-                ? Math.Min(taken.Bytes / AbsentShare, AbsentBytesMax)
-                : 0);
-        var upTo = LogIndex.Max(usual, LogIndex.Min(_log.Log.Store.DamagedUpTo, last));
-        var purged = LogIndex.Min(_log.Log.Store.ErasingUpTo, last);
-        upTo = LogIndex.Max(upTo, _core.SpareCatchingUp(purged, Math.Max(options.SnapshotLogBytes, taken.Bytes)));
+        var keepsPrevious = _core.Config.Config.Voters.Length == 1 && options.SnapshotsRetained > 1;
+        var covered = keepsPrevious ? taken.Before : last;
+        var byRetention = TrimIndexKeeping(covered, options.KeepEntries, options.SnapshotLogBytes);
+
+        // Keep the entries that followers still need, unless a snapshot would be cheaper to send.
+        var catchUpBytesMax = Math.Max(options.SnapshotLogBytes, taken.Bytes);
+        var isLarge = taken.Bytes > options.SnapshotLogBytes;
+        var absentBytesMax = isLarge ? Math.Min(taken.Bytes / AbsentShare, AbsentBytesMax) : 0;
+        var usual = _core.SpareCatchingUp(byRetention, catchUpBytesMax, absentBytesMax);
+
+        // Trim further to drop damaged entries, to erase purged history, or to free disk space.
+        var damaged = LogIndex.Min(_log.Log.Store.DamagedUpTo, last);
+        var purged = _core.SpareCatchingUp(LogIndex.Min(_log.Log.Store.ErasingUpTo, last), catchUpBytesMax);
+        var upTo = LogIndex.Max(usual, LogIndex.Max(damaged, purged));
         if (taken.Pressure != DiskPressure.None)
         {
             upTo = LogIndex.Max(upTo, TrimIndexUnderPressure(last, taken.Pressure));

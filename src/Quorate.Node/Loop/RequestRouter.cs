@@ -9,6 +9,8 @@ namespace Quorate.Node;
 /// </summary>
 internal sealed class RequestRouter
 {
+    private const long NotScheduled = long.MaxValue;
+
     private const int ProposalBytesPerCall = 1024 * 1024;
     private const int Few = 2;
     private readonly GroupContext _context;
@@ -21,7 +23,7 @@ internal sealed class RequestRouter
     private readonly RenewalBatcher _renewals;
     private readonly List<ProposalHeader> _headers = [];
     private readonly List<ReadOnlyMemory<byte>> _payloads = [];
-    private long _forwardsCheckTick = long.MaxValue;
+    private long _forwardsCheckTick = NotScheduled;
     private Term _termSeen;
     private long? _noSpaceSince;
 
@@ -309,7 +311,7 @@ internal sealed class RequestRouter
             _forwardsCheckTick = now + _context.Options.ElectionTicks;
         }
 
-        if (_forwardsCheckTick != long.MaxValue && _core.Last.Term == _termSeen)
+        if (_forwardsCheckTick != NotScheduled && _core.Last.Term == _termSeen)
         {
             var grace = _context.Options.ForwardGrace ?? _context.Options.HeartbeatInterval;
             _forwardsCheckTick = Math.Min(_forwardsCheckTick, now + _context.Options.Ticks(grace));
@@ -317,7 +319,7 @@ internal sealed class RequestRouter
 
         if (now >= _forwardsCheckTick)
         {
-            _forwardsCheckTick = long.MaxValue;
+            _forwardsCheckTick = NotScheduled;
             _waiters.Proposals.ForwardsLost(_termSeen, _context.Completions);
         }
     }

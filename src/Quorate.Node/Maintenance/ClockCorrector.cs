@@ -25,6 +25,8 @@ internal sealed class ClockCorrector(int settleTicks) : IProposalWaiter
     /// <param name="isSoleVoter">Whether this is the only voter, so that no peer's clock affects the time.</param>
     public CorrectClockCommand? Next(StoreRoot state, long nowMs, bool mayPropose, bool isSoleVoter)
     {
+        // _steady is the span that the clock has covered since its last jump. _passed is the span that it had covered
+        // when it was last set back.
         var stepMs = nowMs - _steady.ToMs;
         if (stepMs < -ClockTable.ToleranceMs)
         {

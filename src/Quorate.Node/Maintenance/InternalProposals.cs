@@ -49,9 +49,9 @@ internal sealed class InternalProposals(
 
         // Publish this member's name and client URLs only while it is in the configuration. Otherwise a removed member
         // would recreate the name and URLs that its removal deleted.
-        var isHeard = core.Leader != NodeId.None && core.Config.Config.Contains(context.Self);
+        var mayPublish = core.Leader != NodeId.None && core.Config.Config.Contains(context.Self);
         _publisher.ClientUrls = context.Options.AdvertiseClientUrls;
-        if (_publisher.Next(store.Members, isHeard, now) is { } command)
+        if (_publisher.Next(store.Members, mayPublish, now) is { } command)
         {
             proposals.Enqueue(new ProposalRequest(command, deadline, _publisher));
         }
@@ -68,10 +68,13 @@ internal sealed class InternalProposals(
         }
 
         var isSoleVoter = core.Config.Config.Voters.Length == 1;
-        if (_corrector.Next(store.Root, clusterClock.NowMs, leads && clusterClock.IsAgreed, isSoleVoter) is { } cap)
+        var root = store.Root;
+        var nowMs = clusterClock.NowMs;
+        var mayCorrect = leads && clusterClock.IsAgreed;
+        if (_corrector.Next(root, nowMs, mayCorrect, isSoleVoter) is { } correction)
         {
-            context.Facts.CorrectingStamps((cap.LastStampMs - cap.NowMs) / 1000);
-            proposals.Enqueue(new ProposalRequest(CommandCodec.ToBytes(cap), deadline, _corrector));
+            context.Facts.CorrectingStamps((correction.LastStampMs - correction.NowMs) / 1000);
+            proposals.Enqueue(new ProposalRequest(CommandCodec.ToBytes(correction), deadline, _corrector));
         }
 
         leases.Tick(proposals, clusterClock.NowMs);

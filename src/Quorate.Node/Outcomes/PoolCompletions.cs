@@ -49,10 +49,17 @@ public sealed class PoolCompletions(int itemsMax) : ICompletionDispatcher
         var brief = 0;
         for (var at = 0; at < completions.Length; at++)
         {
-            if (completions[at].IsBrief && brief++ < at)
+            if (!completions[at].IsBrief)
             {
-                (completions[at], completions[brief - 1]) = (completions[brief - 1], completions[at]);
+                continue;
             }
+
+            if (brief < at)
+            {
+                (completions[at], completions[brief]) = (completions[brief], completions[at]);
+            }
+
+            brief++;
         }
 
         return brief;
@@ -75,6 +82,8 @@ public sealed class PoolCompletions(int itemsMax) : ICompletionDispatcher
         {
             using var burst = completions[from].IsBrief ? Burst.Begin() : default;
             var since = Stopwatch.GetTimestamp();
+
+            // Run until the time slice is over, and queue the rest again. Brief completions share one clock read.
             var stride = completions[from].IsBrief ? BriefPerClockRead : 1;
             do
             {

@@ -47,7 +47,8 @@ internal sealed class PendingReads(LogIndex applied, int readsMax)
 
             _count += reads.Count;
             var batch = _pool.TryPop(out var pooled) ? pooled : new Batch();
-            batch.Id = question = new ReadId(++_lastId);
+            question = new ReadId(++_lastId);
+            batch.Id = question;
             batch.Index = null;
             batch.EarliestDeadline = long.MaxValue;
             while (reads.TryDequeue(out var read))
@@ -101,7 +102,7 @@ internal sealed class PendingReads(LogIndex applied, int readsMax)
             {
                 if (_batches[i].Index is { } index && index <= _applied)
                 {
-                    CompleteAll(_batches[i], new ReadOutcome(true, null, index), completions);
+                    CompleteAll(_batches[i], new ReadOutcome(Confirmed: true, Refused: null, index), completions);
                 }
             }
         }
@@ -175,7 +176,8 @@ internal sealed class PendingReads(LogIndex applied, int readsMax)
             var read = batch.Reads[i];
             if (read.DeadlineTick <= tick)
             {
-                completions.Add(read.Waiter, new ReadOutcome(false, null, batch.Index ?? LogIndex.Zero));
+                var timedOut = new ReadOutcome(Confirmed: false, Refused: null, batch.Index ?? LogIndex.Zero);
+                completions.Add(read.Waiter, timedOut);
                 continue;
             }
 

@@ -232,6 +232,7 @@ internal sealed class ProposalTable(NodeId self, ulong bootNonce)
         }
     }
 
+    // Removes a proposal from the linked list of those at its log index, if it has been given an index.
     private void Unplace(Pending pending)
     {
         if (pending.At == EntryId.Zero)
@@ -249,9 +250,10 @@ internal sealed class ProposalTable(NodeId self, ulong bootNonce)
             }
         }
 
-        if ((head == pending ? pending.NextAtSameIndex : head) is { } rest)
+        var newHead = head == pending ? pending.NextAtSameIndex : head;
+        if (newHead is not null)
         {
-            _byIndex.Add(index, rest);
+            _byIndex.Add(index, newHead);
         }
 
         pending.At = EntryId.Zero;

@@ -47,6 +47,7 @@ public sealed class ConflictBook
             _conflicts++;
             if (_prefixes.Count >= PrefixesMax && !_prefixes.ContainsKey(prefix))
             {
+                // The table is full, so further prefixes are counted together under the empty one.
                 prefix = default;
             }
 

@@ -185,7 +185,8 @@ internal sealed class LogWriter : ILogDiskListener, IDisposable
             // transfers leadership only when such a write is overdue. So if only an idle log's empty frame has failed,
             // the leader must accept a proposal, or it would never start that transfer.
             _noSpace = _groups.Exists(static group => group.HasWrites);
-            if (++_stalledTicks == RetryTicks)
+            _stalledTicks++;
+            if (_stalledTicks == RetryTicks)
             {
                 Submit(stalled);
             }

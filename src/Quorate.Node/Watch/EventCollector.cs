@@ -91,21 +91,24 @@ internal sealed class EventCollector(int bytesMax)
     {
         var query = watcher.Query;
         var revision = 0L;
-        var complete = 0;
+        var eventsBeforeRevision = 0;
+
+        // How many more irrelevant changes may be read before the watcher counts as sparse. Each event adds to it.
         var allowance = Math.Max(WorkMax / 64, 1);
-        var start = budget;
+        var initialBudget = budget;
         while (changes.MoveNext() && changes.Revision <= last && !watcher.HasOverflowed)
         {
             if (changes.Revision != revision)
             {
-                if (watcher.FoundBytes >= bytesMax || watcher.FoundCold >= ColdEventsMax
-                    || (changes.ReadsLog && start - budget >= 4 * WorkMax))
+                // Once a limit is reached, stop before the next revision.
+                var isBatchFull = watcher.FoundBytes >= bytesMax || watcher.FoundCold >= ColdEventsMax;
+                if (isBatchFull || (changes.ReadsLog && initialBudget - budget >= 4 * WorkMax))
                 {
                     return changes.Revision;
                 }
 
                 revision = changes.Revision;
-                complete = watcher.Found?.Count ?? 0;
+                eventsBeforeRevision = watcher.Found?.Count ?? 0;
             }
 
             budget--;
@@ -116,12 +119,16 @@ internal sealed class EventCollector(int bytesMax)
                 budget -= (int)(change.Size / BytesPerUnit);
                 allowance += RecordsPerEventMax;
             }
-            else if (!watcher.IsSparse && --allowance < 0)
+            else if (!watcher.IsSparse)
             {
-                // Drop the events of the unfinished revision, which will be read again as a whole.
-                watcher.Found?.RemoveRange(complete, watcher.Found.Count - complete);
-                watcher.IsSparse = true;
-                return revision;
+                allowance--;
+                if (allowance < 0)
+                {
+                    // Drop the events of the unfinished revision, which will be read again as a whole.
+                    watcher.Found?.RemoveRange(eventsBeforeRevision, watcher.Found.Count - eventsBeforeRevision);
+                    watcher.IsSparse = true;
+                    return revision;
+                }
             }
         }
 

@@ -50,7 +50,12 @@ internal sealed class PendingBatch(Watcher watcher, List<WatchEvent> events, lon
         {
             for (; _loaded < events.Count && eventsMax > 0; _loaded++)
             {
-                eventsMax -= events[_loaded].IsColdFor(watcher) ? 1 : 0;
+                // Only the events that need a disk read count toward the limit.
+                if (events[_loaded].IsColdFor(watcher))
+                {
+                    eventsMax--;
+                }
+
                 events[_loaded].LoadFor(watcher);
             }
         }

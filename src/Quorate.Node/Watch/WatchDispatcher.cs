@@ -95,7 +95,8 @@ internal sealed class WatchDispatcher(int batchBytesMax, Action<Watcher> remove,
         {
             pending.RemoveAt(0);
             watcher.Failure = batch.Failure;
-            if (!watcher.IsActive || !TryDeliver(watcher, batch.Events, batch.Next))
+            var isDelivered = watcher.IsActive && TryDeliver(watcher, batch.Events, batch.Next);
+            if (!isDelivered)
             {
                 Remove(watcher);
                 Requeue(watcher);
@@ -108,6 +109,8 @@ internal sealed class WatchDispatcher(int batchBytesMax, Action<Watcher> remove,
         if (watcher.Pending is [])
         {
             watcher.Pending = null;
+
+            // A watcher without an index belongs to no group, because it was waiting for these batches.
             if (watcher.Index is null)
             {
                 Place(watcher);
@@ -196,7 +199,9 @@ internal sealed class WatchDispatcher(int batchBytesMax, Action<Watcher> remove,
             (_scan, _nextScan) = (_nextScan, _scan);
         }
 
-        if (!TryAdvance(_scan, latest, last: _synced.Next - 1) || _scan.Next == _synced.Next)
+        // The shared scan ends when its history is compacted, or when it reaches the up-to-date watchers.
+        var hasAdvanced = TryAdvance(_scan, latest, last: _synced.Next - 1);
+        if (!hasAdvanced || _scan.Next == _synced.Next)
         {
             Disband(_scan, _scan.Next);
         }
@@ -240,13 +245,15 @@ internal sealed class WatchDispatcher(int batchBytesMax, Action<Watcher> remove,
     private bool TryDefer(Watcher watcher, ReadView view, long next)
     {
         var isCold = watcher.FoundCold > 0;
-        if ((!isCold && watcher.Pending is null) || watcher.Found is not { Count: > 0 })
+        var mustWait = isCold || watcher.Pending is not null;
+        if (!mustWait || watcher.Found is not { Count: > 0 })
         {
             return false;
         }
 
         var batch = new PendingBatch(watcher, watcher.TakeFound()!, next) { IsReady = !isCold };
-        (watcher.Pending ??= []).Add(batch);
+        watcher.Pending ??= [];
+        watcher.Pending.Add(batch);
         watcher.Next = next;
         SetBehind(watcher, isBehind: true);
         if (isCold)
@@ -363,7 +370,8 @@ internal sealed class WatchDispatcher(int batchBytesMax, Action<Watcher> remove,
         {
             var end = watcher.HasOverflowed ? events.Count : FindBatchEnd(watcher, events, start);
             var upTo = (end < events.Count ? events[end].Kv.ModRevision.Value : next) - 1;
-            if (!TryOffer(watcher, end - start == events.Count ? events : events[start..end], new Revision(upTo)))
+            var batch = end - start == events.Count ? events : events[start..end];
+            if (!TryOffer(watcher, batch, new Revision(upTo)))
             {
                 watcher.OwnerState.IsBlocked = true;
                 watcher.Next = events[start].Kv.ModRevision.Value;
@@ -380,11 +388,16 @@ internal sealed class WatchDispatcher(int batchBytesMax, Action<Watcher> remove,
     {
         lock (watcher.Gate)
         {
+            if (!watcher.IsActive)
+            {
+                // The events of a cancelled watcher are dropped, and must not be offered again.
+                return true;
+            }
+
             // If the watcher's events exceed its size limit (HasOverflowed), offer them even to a stream whose buffer
             // is full. The offer is what makes the stream cancel that watcher.
-            return !watcher.IsActive
-                || ((!watcher.OwnerState.IsBlocked || watcher.HasOverflowed)
-                    && watcher.Owner.TryTake(watcher, batch, upTo));
+            var mayOffer = !watcher.OwnerState.IsBlocked || watcher.HasOverflowed;
+            return mayOffer && watcher.Owner.TryTake(watcher, batch, upTo);
         }
     }
 
@@ -399,7 +412,7 @@ internal sealed class WatchDispatcher(int batchBytesMax, Action<Watcher> remove,
             if (at == start || events[at].Kv.ModRevision != events[at - 1].Kv.ModRevision)
             {
                 revisionStart = at;
-                revisions = revisions + 1;
+                revisions++;
             }
 
             bytes += events[at].SizeFor(watcher);

@@ -23,9 +23,12 @@ public sealed class WatchEvent
     {
         var version = change.Version;
         var copy = change.Version.TryCopy();
-        (IsDelete, Revision) = (change.IsDelete, change.Revision);
-        (Kv, _cold) = (copy.GetValueOrDefault(), copy is null ? new StrongBox<PinnedVersion>(version) : null);
-        Size = SizeWithoutBefore = FixedBytes + version.Bytes;
+        IsDelete = change.IsDelete;
+        Revision = change.Revision;
+        Kv = copy.GetValueOrDefault();
+        _cold = copy is null ? new StrongBox<PinnedVersion>(version) : null;
+        SizeWithoutBefore = FixedBytes + version.Bytes;
+        Size = SizeWithoutBefore;
         if (withBefore && change.PreviousVersion is { } before)
         {
             Before = before.TryCopy();

@@ -22,7 +22,7 @@ public sealed class WatchHub
 
     // A progress request may have to wait for a pending batch of events to be delivered. This is how many requests may
     // wait for one batch. Further requests are dropped without a response.
-    private const int DeferredQuestionsMax = 16;
+    private const int DeferredRequestsMax = 16;
 
     private readonly Lock _gate = new();
     private readonly Lock _pumpGate = new();
@@ -30,7 +30,7 @@ public sealed class WatchHub
     private readonly CancellationTokenSource _ended = new();
     private readonly WatchDispatcher _dispatcher;
     private readonly Dictionary<IWatchOwner, OwnerState> _owners = new(ReferenceEqualityComparer.Instance);
-    private readonly Queue<Question> _questions = new();
+    private readonly Queue<ProgressRequest> _progressRequests = new();
     private readonly List<(ReadView View, long ExpiresAt)> _arrivedViews = [];
     private List<Action> _requests = [];
     private long _steps;
@@ -167,8 +167,8 @@ public sealed class WatchHub
             }
 
             using var view = _openView();
-            var question = new Question(owner, watchers, about, view.Revision.Value);
-            Request(() => _questions.Enqueue(question));
+            var question = new ProgressRequest(owner, watchers, about, view.Revision.Value);
+            Request(() => _progressRequests.Enqueue(question));
         }
 
         Signal?.Invoke();
@@ -183,8 +183,20 @@ public sealed class WatchHub
         var done = 0;
         lock (_pumpGate)
         {
-            while (done < max && (PumpOne() | (Loader.Signal is null && Loader.Pump(int.MaxValue) > 0)))
+            while (done < max)
             {
+                var hasWorked = PumpOne();
+                if (Loader.Signal is null)
+                {
+                    // The loader has no thread to wake, so its work is done here.
+                    hasWorked |= Loader.Pump(int.MaxValue) > 0;
+                }
+
+                if (!hasWorked)
+                {
+                    break;
+                }
+
                 done++;
             }
         }
@@ -292,6 +304,7 @@ public sealed class WatchHub
         var floors = view.Root.Floors;
 
         // A compaction can stay below that of one prefix, and still discard what a lagging watcher needs.
+        // _neededFrom is 0 while a watcher is new or lagging, and so may need any revision.
         var isNeeded = floors != _floorsSeen && floors.Compact >= _neededFrom
             && (floors.Compact > view.HistoryStart || _neededFrom == 0);
         _floorsSeen = floors;
@@ -338,7 +351,7 @@ public sealed class WatchHub
             requests = _requests;
             _requests = [];
             _isPumping = true;
-            _steps = _steps + 1;
+            _steps++;
         }
 
         try
@@ -359,17 +372,18 @@ public sealed class WatchHub
     private void ServeProgressRequests()
     {
         var next = _dispatcher.Next;
-        while (_questions.TryPeek(out var question) && question.At < next)
+        while (_progressRequests.TryPeek(out var question) && question.At < next)
         {
-            _questions.Dequeue();
+            _progressRequests.Dequeue();
             if (question.Watchers.All(watcher => !watcher.IsBehind && watcher.Query.From < next))
             {
                 SendProgress(question, new Revision(next - 1));
             }
             else if (question.Watchers.FirstOrDefault(static watcher => watcher.IsBehind)?.Pending
-                is [.., { AfterDelivery.Count: < DeferredQuestionsMax } newest])
+                is [.., { AfterDelivery.Count: < DeferredRequestsMax } newest])
             {
-                newest.AfterDelivery.Add(() => _questions.Enqueue(question));
+                // The lagging watcher waits for a disk read, so try again afterwards. Any other request is dropped.
+                newest.AfterDelivery.Add(() => _progressRequests.Enqueue(question));
             }
         }
     }
@@ -377,7 +391,7 @@ public sealed class WatchHub
     // Answers a progress request with the revision that delivery has reached. A notification for a whole stream
     // promises that all of its watchers have reached that revision. Check and send under one lock, so that a new
     // watcher, which may be behind, cannot be added in between.
-    private void SendProgress(Question question, Revision reached)
+    private void SendProgress(ProgressRequest question, Revision reached)
     {
         lock (_gate)
         {
@@ -386,9 +400,12 @@ public sealed class WatchHub
                 return;
             }
 
-            if (question.About is null && owner.NewestJoinsIn > _steps)
+            // A watcher that delivery has not seen yet may be behind, so a request for its stream waits for the next
+            // step.
+            var isForWholeStream = question.About is null;
+            if (isForWholeStream && owner.NewestJoinsIn > _steps)
             {
-                Request(() => _questions.Enqueue(question));
+                Request(() => _progressRequests.Enqueue(question));
             }
             else if (question.About is { } watcher ? watcher.IsActive : owner.Behind == 0)
             {
@@ -433,5 +450,5 @@ public sealed class WatchHub
         }
     }
 
-    private sealed record Question(IWatchOwner Owner, IReadOnlyList<Watcher> Watchers, Watcher? About, long At);
+    private sealed record ProgressRequest(IWatchOwner Owner, IReadOnlyList<Watcher> Watchers, Watcher? About, long At);
 }
