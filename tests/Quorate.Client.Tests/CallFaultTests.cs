@@ -22,7 +22,7 @@ public sealed class CallFaultTests
         var fault = CallFault.Of(new RpcException(status));
 
         Assert.Equal(isRetried ? QuorateErrorReason.TooManyRequests : QuorateErrorReason.LimitExceeded, fault.Reason);
-        Assert.Equal((true, isRetried, isRecorded), (fault.IsNotDone, fault.MayPass, fault.IsRecorded));
+        Assert.Equal((true, isRetried, isRecorded), (fault.IsNotDone, fault.IsTransient, fault.IsRecorded));
     }
 
     [Theory]
@@ -45,11 +45,11 @@ public sealed class CallFaultTests
     [InlineData(StatusCode.DataLoss, "etcdserver: corrupt cluster", QuorateErrorReason.DataLoss, true, false)]
     [InlineData(StatusCode.FailedPrecondition, "etcdserver: not leader", QuorateErrorReason.Refused, true, true)]
     public void Server_errors_are_classified(
-        StatusCode code, string detail, QuorateErrorReason reason, bool isNotDone, bool mayPass)
+        StatusCode code, string detail, QuorateErrorReason reason, bool isNotDone, bool isTransient)
     {
         var fault = CallFault.Of(new RpcException(new Status(code, detail)));
 
-        Assert.Equal((reason, isNotDone, mayPass), (fault.Reason, fault.IsNotDone, fault.MayPass));
+        Assert.Equal((reason, isNotDone, isTransient), (fault.Reason, fault.IsNotDone, fault.IsTransient));
     }
 
     // Each message contradicts its trailer. The last rows are from a newer release.
@@ -60,13 +60,14 @@ public sealed class CallFaultTests
     [InlineData("code=conflict outcome=new", QuorateErrorReason.Refused, false, false)]
     [InlineData("code=new outcome=not_done retryable=true", QuorateErrorReason.Refused, true, true)]
     [InlineData("code=new", QuorateErrorReason.Refused, false, false)]
-    public void Trailer_overrides_the_message(string trailer, QuorateErrorReason reason, bool isNotDone, bool mayPass)
+    public void Trailer_overrides_the_message(
+        string trailer, QuorateErrorReason reason, bool isNotDone, bool isTransient)
     {
         var status = new Status(StatusCode.FailedPrecondition, "etcdserver: key not found");
 
         var fault = CallFault.Of(new RpcException(status, [new("quorate-error", trailer)]));
 
-        Assert.Equal((reason, isNotDone, mayPass), (fault.Reason, fault.IsNotDone, fault.MayPass));
+        Assert.Equal((reason, isNotDone, isTransient), (fault.Reason, fault.IsNotDone, fault.IsTransient));
         Assert.False(fault.IsRecorded);
     }
 
@@ -100,7 +101,7 @@ public sealed class CallFaultTests
         var refused = CallFault.Of(new RpcException(new Status(StatusCode.Unavailable, "x", Refused)));
         var broken = CallFault.Of(new RpcException(new Status(StatusCode.Unavailable, "x", Broken)));
 
-        Assert.True(refused is { IsNotDone: true, MayPass: true, ServerMessage: null });
-        Assert.True(broken is { IsNotDone: false, MayPass: true, ServerMessage: null });
+        Assert.True(refused is { IsNotDone: true, IsTransient: true, ServerMessage: null });
+        Assert.True(broken is { IsNotDone: false, IsTransient: true, ServerMessage: null });
     }
 }

@@ -212,7 +212,7 @@ internal sealed class HttpCalls(Caller caller, QuorateClientOptions options)
             return CallFault.Of(cause) is { Reason: QuorateErrorReason.Unauthenticated } fault
                 ? throw new HttpFault(fault.Reason, fault.Message, new("unauthenticated"), cause)
                 {
-                    MayPass = fault.MayPass,
+                    IsTransient = fault.IsTransient,
                 }
                 : session.Basic ?? throw HttpFault.NotConnected("the credentials callback timed out", cause);
         }

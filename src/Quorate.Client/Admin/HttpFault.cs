@@ -16,7 +16,7 @@ internal sealed class HttpFault(
 
     public bool IsNotDone { get; init; } = true;
 
-    public bool MayPass { get; init; }
+    public bool IsTransient { get; init; }
 
     /// <summary>The leader that a redirect led to, if that is where the attempt failed.</summary>
     public string? RedirectTarget { get; private init; }
@@ -30,17 +30,17 @@ internal sealed class HttpFault(
 
     /// <summary>No connection was made, so nothing was sent.</summary>
     public static HttpFault NotConnected(string message, Exception cause) =>
-        new(QuorateErrorReason.Unreachable, message, new(Unreachable, Retryable: true), cause) { MayPass = true };
+        new(QuorateErrorReason.Unreachable, message, new(Unreachable, Retryable: true), cause) { IsTransient = true };
 
     public static HttpFault TimedOut(string endpoint) =>
         new(QuorateErrorReason.Timeout, $"request to {endpoint} timed out", new("timeout"))
         {
             IsNotDone = false,
-            MayPass = true,
+            IsTransient = true,
         };
 
     public static HttpFault NoLeader(string message, string code) =>
-        new(QuorateErrorReason.NoLeader, message, new(code, Retryable: true)) { MayPass = true };
+        new(QuorateErrorReason.NoLeader, message, new(code, Retryable: true)) { IsTransient = true };
 
     public static HttpFault NotQuorate(string endpoint) => new(
         QuorateErrorReason.Unsupported, $"{endpoint} responded, but it is not a Quorate node", new(BadResponse));
@@ -53,7 +53,7 @@ internal sealed class HttpFault(
             {
                 IsWrite = isWrite,
                 IsNotDone = false,
-                MayPass = true,
+                IsTransient = true,
             };
         }
 
@@ -78,7 +78,7 @@ internal sealed class HttpFault(
         return new(reason, $"{endpoint}: {error?.Message ?? $"unexpected HTTP status {(int)status}"}", details)
         {
             IsNotDone = !isInDoubt,
-            MayPass = reason is QuorateErrorReason.NoLeader or QuorateErrorReason.Timeout || details.Retryable,
+            IsTransient = reason is QuorateErrorReason.NoLeader or QuorateErrorReason.Timeout || details.Retryable,
         };
     }
 
@@ -86,7 +86,7 @@ internal sealed class HttpFault(
     public HttpFault AfterRedirect(string from, string to) =>
         new(reason, $"{from} redirected to the leader; {Message}", details, InnerException)
         {
-            MayPass = true,
+            IsTransient = true,
             RedirectTarget = to,
         };
 

@@ -7,12 +7,12 @@ namespace Quorate.Client.Calls;
 /// <summary>Why a gRPC attempt failed, and whether it can be retried.</summary>
 /// <param name="Reason">The reason.</param>
 /// <param name="IsNotDone">Whether the attempt had no effect and never will.</param>
-/// <param name="MayPass">Whether the same call may succeed elsewhere, or a little later.</param>
+/// <param name="IsTransient">Whether the same call may succeed elsewhere, or a little later.</param>
 /// <param name="Cause">The gRPC error.</param>
-internal sealed record CallFault(QuorateErrorReason Reason, bool IsNotDone, bool MayPass, RpcException Cause)
+internal sealed record CallFault(QuorateErrorReason Reason, bool IsNotDone, bool IsTransient, RpcException Cause)
     : ICallFault
 {
-    private const string Limit = "quorate: limit exceeded: ";
+    private const string LimitPrefix = "quorate: limit exceeded: ";
 
     /// <summary>The error's row in the table of errors; null if the transport failed or the error has none.</summary>
     public DeclaredError? Declared { get; private init; }
@@ -36,7 +36,7 @@ internal sealed record CallFault(QuorateErrorReason Reason, bool IsNotDone, bool
     public bool IsPrefixLimit => IsRecorded && Reason == QuorateErrorReason.LimitExceeded;
 
     /// <summary>Whether the error certainly came from Quorate, not from etcd.</summary>
-    public bool IsByQuorate => SentenceOf(Cause) is not null;
+    public bool IsByQuorate => MessageTrailerOf(Cause) is not null;
 
     /// <summary>The server's error string, in etcd's format; null if the transport failed.</summary>
     public string? ServerMessage => IsByServer(Cause) ? Cause.Status.Detail : null;
@@ -47,7 +47,7 @@ internal sealed record CallFault(QuorateErrorReason Reason, bool IsNotDone, bool
     public string? Explanation { get; init; }
 
     /// <summary>The most readable message available.</summary>
-    public string Message => Explanation ?? SentenceOf(Cause) ?? ServerMessage ?? InnermostOf(Cause);
+    public string Message => Explanation ?? MessageTrailerOf(Cause) ?? ServerMessage ?? TransportMessageOf(Cause);
 
     /// <inheritdoc/>
     public Exception? TransportError => Cause.Status.DebugException;
@@ -116,7 +116,8 @@ internal sealed record CallFault(QuorateErrorReason Reason, bool IsNotDone, bool
     public static CallFault OfLogin(RpcException cause)
     {
         var fault = Of(cause);
-        return fault with { IsNotDone = true, MayPass = fault.MayPass || !fault.IsNotDone };
+        var isLoginOutcomeUnknown = !fault.IsNotDone;
+        return fault with { IsNotDone = true, IsTransient = fault.IsTransient || isLoginOutcomeUnknown };
     }
 
     /// <summary>
@@ -128,7 +129,7 @@ internal sealed record CallFault(QuorateErrorReason Reason, bool IsNotDone, bool
         var detail = text.StartsWith("rpc error:", StringComparison.Ordinal) ? text.Split(" desc = ", 2)[^1] : text;
         var reason = Of(new RpcException(new Status(StatusCode.InvalidArgument, detail))).Reason;
         var isSpecific = reason is QuorateErrorReason.Unauthenticated or QuorateErrorReason.PermissionDenied
-            || detail.StartsWith(Limit, StringComparison.Ordinal);
+            || detail.StartsWith(LimitPrefix, StringComparison.Ordinal);
         return new QuorateException(isSpecific ? reason : QuorateErrorReason.InvalidArgument, detail)
         {
             ServerMessage = detail,
@@ -139,27 +140,44 @@ internal sealed record CallFault(QuorateErrorReason Reason, bool IsNotDone, bool
     /// <summary>Classifies the error of an attempt.</summary>
     public static CallFault Of(RpcException cause)
     {
-        if (TrailerOf(cause) is { } sent)
+        if (TrailerOf(cause) is { } trailer)
         {
-            return ErrorTable.Find(sent.Code, sent.Reason, isUnknown: !sent.IsNotDone) is { } named
-                ? Of(named, sent.IsNotDone, cause)
-                : OfCode(cause) with { IsNotDone = sent.IsNotDone, MayPass = sent.Retryable };
+            return OfTrailer(trailer, cause);
+        }
+
+        if (FindByText(cause.Status.Detail) is not { } declared)
+        {
+            return OfCode(cause);
         }
 
         // Quorate returns "server stopped" only if the call had no effect, but etcd may return it after proposing the
-        // write. An older member is recognized by its message trailer.
-        return FindByText(cause.Status.Detail) is { } found
-            ? Of(found, found.Failure != FailureCode.ShuttingDown || SentenceOf(cause) is not null, cause)
-            : OfCode(cause);
+        // write. An older Quorate member sends no error trailer either, but it does send the message trailer.
+        var isEtcdStopping = declared.Failure == FailureCode.ShuttingDown && MessageTrailerOf(cause) is null;
+        return OfDeclared(declared, isOutcomeUnknown: isEtcdStopping, cause);
     }
 
-    // Errors that are reported as Internal include a leadership transfer that timed out and may still complete.
-    private static CallFault Of(DeclaredError error, bool isNotDone, RpcException cause) => new(
-        error.Client, isNotDone && error is { Effect: not Effect.Unknown, Client: not QuorateErrorReason.Internal },
-        MayPass: error.Retry == RetryRule.Resend, cause)
+    private static CallFault OfTrailer(ErrorTrailer trailer, RpcException cause)
     {
-        Declared = error,
-    };
+        var isOutcomeUnknown = !trailer.IsNotDone;
+        if (ErrorTable.Find(trailer.Code, trailer.Reason, isOutcomeUnknown) is { } declared)
+        {
+            return OfDeclared(declared, isOutcomeUnknown, cause);
+        }
+
+        // A newer server may send an error that this client's table lacks.
+        return OfCode(cause) with { IsNotDone = trailer.IsNotDone, IsTransient = trailer.Retryable };
+    }
+
+    private static CallFault OfDeclared(DeclaredError error, bool isOutcomeUnknown, RpcException cause)
+    {
+        // Errors that are reported as Internal include a leadership transfer that timed out and may still complete.
+        var mayTakeEffect =
+            isOutcomeUnknown || error.Effect == Effect.Unknown || error.Client == QuorateErrorReason.Internal;
+        return new(error.Client, IsNotDone: !mayTakeEffect, IsTransient: error.Retry == RetryRule.Resend, cause)
+        {
+            Declared = error,
+        };
+    }
 
     // For etcd, older members and canceled watches, which have no trailer.
     private static DeclaredError? FindByText(string text) => text switch
@@ -167,20 +185,21 @@ internal sealed record CallFault(QuorateErrorReason Reason, bool IsNotDone, bool
         "auth: revision in header is old" or "auth: invalid auth token" or "auth: user name is empty" =>
             ErrorTable.Find("unauthenticated"),
         "auth: permission denied" => ErrorTable.Find("forbidden"),
-        _ when !text.StartsWith(Limit, StringComparison.Ordinal) => ErrorTable.FindByText(text),
+        _ when !text.StartsWith(LimitPrefix, StringComparison.Ordinal) => ErrorTable.FindByText(text),
 
         // Search only after the last quotation mark, because a quoted prefix or user name could contain this too.
         _ when text.AsSpan(text.LastIndexOf('"') + 1).Contains("max-requests-per-second", StringComparison.Ordinal) =>
             ErrorTable.Find("limit_exceeded", "max_requests_per_second"),
-        _ => ErrorTable.Find(
-            "limit_exceeded", text.StartsWith(Limit + "prefix ", StringComparison.Ordinal) ? "max_bytes" : null),
+        _ when text.StartsWith(LimitPrefix + "prefix ", StringComparison.Ordinal) =>
+            ErrorTable.Find("limit_exceeded", "max_bytes"),
+        _ => ErrorTable.Find("limit_exceeded"),
     };
 
     private static CallFault OfCode(RpcException cause) => cause.StatusCode switch
     {
         StatusCode.InvalidArgument or StatusCode.OutOfRange => Rejected(QuorateErrorReason.InvalidArgument, cause),
         StatusCode.PermissionDenied => Rejected(QuorateErrorReason.PermissionDenied, cause),
-        _ when IsCallbackFailure(cause) => Passing(QuorateErrorReason.Unauthenticated, cause),
+        _ when IsCallbackFailure(cause) => Transient(QuorateErrorReason.Unauthenticated, cause),
         StatusCode.Unauthenticated => Rejected(QuorateErrorReason.Unauthenticated, cause),
         StatusCode.Unimplemented => Rejected(QuorateErrorReason.Unsupported, cause),
         StatusCode.Aborted when IsByServer(cause) => Rejected(QuorateErrorReason.Conflict, cause),
@@ -189,26 +208,26 @@ internal sealed record CallFault(QuorateErrorReason Reason, bool IsNotDone, bool
         // The transport reset the stream for lack of memory. The server may already have applied the write, so the
         // outcome is unknown.
         StatusCode.ResourceExhausted when !IsByServer(cause) =>
-            new(QuorateErrorReason.TooManyRequests, IsNotDone: false, MayPass: true, cause),
+            new(QuorateErrorReason.TooManyRequests, IsNotDone: false, IsTransient: true, cause),
         StatusCode.ResourceExhausted => Rejected(QuorateErrorReason.TooLarge, cause),
         StatusCode.NotFound or StatusCode.FailedPrecondition or StatusCode.AlreadyExists =>
             Rejected(QuorateErrorReason.Refused, cause),
-        StatusCode.DeadlineExceeded => new(QuorateErrorReason.Timeout, IsNotDone: false, MayPass: false, cause),
-        _ when WasNeverSent(cause) => Passing(QuorateErrorReason.Unreachable, cause),
+        StatusCode.DeadlineExceeded => new(QuorateErrorReason.Timeout, IsNotDone: false, IsTransient: false, cause),
+        _ when WasNeverSent(cause) => Transient(QuorateErrorReason.Unreachable, cause),
         StatusCode.Unavailable when IsByServer(cause) =>
-            new(QuorateErrorReason.Timeout, IsNotDone: false, MayPass: true, cause),
+            new(QuorateErrorReason.Timeout, IsNotDone: false, IsTransient: true, cause),
         not StatusCode.Cancelled when IsByServer(cause) =>
-            new(QuorateErrorReason.Internal, IsNotDone: false, MayPass: false, cause),
+            new(QuorateErrorReason.Internal, IsNotDone: false, IsTransient: false, cause),
 
         // The connection broke, so the server may or may not have received the call.
-        _ => new(QuorateErrorReason.Unreachable, IsNotDone: false, MayPass: true, cause),
+        _ => new(QuorateErrorReason.Unreachable, IsNotDone: false, IsTransient: true, cause),
     };
 
-    private static CallFault Passing(QuorateErrorReason reason, RpcException cause) =>
-        new(reason, IsNotDone: true, MayPass: true, cause);
+    private static CallFault Transient(QuorateErrorReason reason, RpcException cause) =>
+        new(reason, IsNotDone: true, IsTransient: true, cause);
 
     private static CallFault Rejected(QuorateErrorReason reason, RpcException cause) =>
-        new(reason, IsNotDone: true, MayPass: false, cause);
+        new(reason, IsNotDone: true, IsTransient: false, cause);
 
     private QuorateException ToException(Endpoint asked, QuorateErrorReason reason, string message) =>
         new(reason, message, Cause)
@@ -244,9 +263,9 @@ internal sealed record CallFault(QuorateErrorReason Reason, bool IsNotDone, bool
         return false;
     }
 
-    private static string? SentenceOf(RpcException cause) =>
+    private static string? MessageTrailerOf(RpcException cause) =>
         cause.Trailers.GetValueBytes(ErrorTrailer.MessageName) is { } bytes ? Encoding.UTF8.GetString(bytes) : null;
 
-    private static string InnermostOf(RpcException cause) =>
+    private static string TransportMessageOf(RpcException cause) =>
         cause.Status.DebugException is { } error ? Describe(error) : cause.Status.Detail;
 }

@@ -121,10 +121,14 @@ internal sealed class Caller(EndpointPool endpoints, LeaderFinder leader, Quorat
                 var cause = error as RpcException ?? CallFault.ConnectionLost(error);
                 ThrowIfCancelled(cause, cancellationToken);
                 var failed = isSent ? CallFault.Of(cause) : CallFault.OfLogin(cause);
-                if (failed.IsNotDone && TryRefresh(failed, session, login, isInDoubt ? null : write, refreshes)
-                    && Stopwatch.GetElapsedTime(startedAt) + Session.DelayAfter(refreshes) < options.CallTimeout)
+
+                // A write that may have been applied must keep its id, or a retry could apply it twice.
+                var refreshableWrite = isInDoubt ? null : write;
+                var isRefreshed = failed.IsNotDone && TryRefresh(failed, session, login, refreshableWrite, refreshes);
+                if (isRefreshed && HasTimeToRefresh(startedAt, refreshes))
                 {
-                    await Session.DelayAsync(refreshes++, cancellationToken).ConfigureAwait(false);
+                    await Session.DelayAsync(refreshes, cancellationToken).ConfigureAwait(false);
+                    refreshes++;
                     continue;
                 }
 
@@ -145,8 +149,8 @@ internal sealed class Caller(EndpointPool endpoints, LeaderFinder leader, Quorat
 
             var isEdit = what is Protocol.V1.EditOptions;
             tries ??= new Tries(endpoints, options, isIdempotent, startedAt) { IsPlannedAgain = isEdit };
-            var next = await tries.AfterAsync(fault, endpoint, isEdit || write is { HasId: true }, cancellationToken)
-                .ConfigureAwait(false);
+            var hasWriteId = isEdit || write is { HasId: true };
+            var next = await tries.AfterAsync(fault, endpoint, hasWriteId, cancellationToken).ConfigureAwait(false);
             endpoints.Logger.Retrying(OperationName<TWhat, T>.Value, endpoint.Name, fault.Reason, next.Name);
             observed?.OnRetry(fault.Reason);
             endpoint = next;
@@ -210,7 +214,7 @@ internal sealed class Caller(EndpointPool endpoints, LeaderFinder leader, Quorat
             return default(AnswerHeader) with { Endpoint = endpoint.Name };
         }
 
-        leader.Heard(header.RaftTerm);
+        leader.OnResponse(header.RaftTerm);
         HeardRevision = header.Revision;
         return new AnswerHeader(
             endpoint.Name, header.ClusterId, header.MemberId, header.Revision, header.RaftTerm);
@@ -235,6 +239,9 @@ internal sealed class Caller(EndpointPool endpoints, LeaderFinder leader, Quorat
         }
     }
 
+    private bool HasTimeToRefresh(long startedAt, int refreshes) =>
+        Stopwatch.GetElapsedTime(startedAt) + Session.DelayAfter(refreshes) < options.CallTimeout;
+
     // Discards a stale write id or token, and returns whether to repeat the attempt at the same endpoint.
     private static bool TryRefresh(CallFault fault, Session? session, Login? login, PendingWrite? write, int refreshes)
     {
@@ -244,8 +251,12 @@ internal sealed class Caller(EndpointPool endpoints, LeaderFinder leader, Quorat
             return refreshes < Session.RefreshesMax;
         }
 
-        return session?.TryRefresh(login, fault.Reason, refreshes)
-            ?? (fault.RacedAuthChange && refreshes < Session.RefreshesMax);
+        if (session is not null)
+        {
+            return session.TryRefresh(login, fault.Reason, refreshes);
+        }
+
+        return fault.RacedAuthChange && refreshes < Session.RefreshesMax;
     }
 
     private static void ThrowIfCancelled(RpcException cause, CancellationToken cancellationToken)

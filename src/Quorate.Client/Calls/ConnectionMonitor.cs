@@ -51,6 +51,7 @@ internal sealed class ConnectionMonitor(EndpointPool endpoints, QuorateClientOpt
 
     public void OnCallSucceeded()
     {
+        // Once the periodic checks have started, only they end an outage.
         if (State == QuorateConnectionState.Idle || (State == QuorateConnectionState.Disconnected && !IsStarted))
         {
             Become(QuorateConnectionState.Connected, error: null);
@@ -100,7 +101,11 @@ internal sealed class ConnectionMonitor(EndpointPool endpoints, QuorateClientOpt
                 return null;
             }
 
-            clearest = clearest is null || error.Reason == QuorateErrorReason.NoLeader ? error : clearest;
+            // "No leader" comes from a member that responded, so it explains more than a failure to connect.
+            if (clearest is null || error.Reason == QuorateErrorReason.NoLeader)
+            {
+                clearest = error;
+            }
         }
 
         return clearest;
@@ -154,10 +159,15 @@ internal sealed class ConnectionMonitor(EndpointPool endpoints, QuorateClientOpt
     {
         lock (_gate)
         {
-            if (State != state && State != QuorateConnectionState.Closed)
+            if (State == state || State == QuorateConnectionState.Closed)
             {
-                var change = _current = new(state, error);
-                _notified = Changed is { } handlers ? NotifyAsync(_notified, handlers, change) : _notified;
+                return;
+            }
+
+            _current = new(state, error);
+            if (Changed is { } handlers)
+            {
+                _notified = NotifyAsync(_notified, handlers, _current);
             }
         }
     }

@@ -36,6 +36,8 @@ internal sealed class DirectHandler : HttpMessageHandler
         }
         catch (Exception e) when (!IsExplained(e) && Volatile.Read(ref _responded) == closedBefore)
         {
+            // The counts are equal only if every connection that ever responded was closed before this request began.
+            // So the connection that this request used has never responded.
             var error = (e as HttpRequestException)?.HttpRequestError ?? HttpRequestError.Unknown;
             throw new HttpRequestException(error, e.Message, new NoResponseException(e));
         }

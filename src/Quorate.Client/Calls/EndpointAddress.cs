@@ -32,17 +32,14 @@ internal sealed record EndpointAddress(Uri Url, string? SocketPath = null)
     /// <summary>Like <see cref="Parse"/>, but returns null and the reason if the text is invalid.</summary>
     public static EndpointAddress? TryParse(string text, bool defaultsToTls, out string error)
     {
-        // A number after the colon is a port, so "unix:2379" names the host "unix" and not a socket.
-        var address = text.Split(':', 2) is [var scheme, var rest] && !ushort.TryParse(rest, out _)
-            && scheme.ToLowerInvariant() is "unix" or "unixs"
-                ? ParseSocket(rest, isTls: scheme.Length > "unix".Length)
-                : ParseTcp(text, defaultsToTls);
+        var address = ParseSocketOrTcp(text, defaultsToTls);
         if (address is not null)
         {
             error = "";
             return address;
         }
 
+        // The text before an @ may hold a password, so the error hides it.
         var at = text.LastIndexOf('@');
         error = at >= 0
             ? $"'***{text[at..]}' is not a valid endpoint; pass the user name and password separately"
@@ -56,20 +53,40 @@ internal sealed record EndpointAddress(Uri Url, string? SocketPath = null)
         : IsTls || defaultsToTls ? $"{Url.Scheme}://{HostAndPort}"
         : HostAndPort;
 
+    private static EndpointAddress? ParseSocketOrTcp(string text, bool defaultsToTls)
+    {
+        // A number after the colon is a port, so "unix:2379" names the host "unix" and not a socket.
+        if (text.Split(':', 2) is not [var scheme, var rest] || ushort.TryParse(rest, out _))
+        {
+            return ParseTcp(text, defaultsToTls);
+        }
+
+        return scheme.ToLowerInvariant() switch
+        {
+            "unix" => ParseSocket(rest, isTls: false),
+            "unixs" => ParseSocket(rest, isTls: true),
+            _ => ParseTcp(text, defaultsToTls),
+        };
+    }
+
     private static EndpointAddress? ParseTcp(string text, bool defaultsToTls)
     {
-        var full = text.Contains("://", StringComparison.Ordinal) ? text
-            : $"{(defaultsToTls ? "https" : "http")}://{text}";
-        if (!Uri.TryCreate(full, UriKind.Absolute, out var url) || url.Scheme is not ("http" or "https")
-            || url.PathAndQuery != "/" || url.UserInfo.Length > 0 || !HasHost(url))
+        var defaultScheme = defaultsToTls ? "https" : "http";
+        var full = text.Contains("://", StringComparison.Ordinal) ? text : $"{defaultScheme}://{text}";
+        if (!Uri.TryCreate(full, UriKind.Absolute, out var url) || url.Scheme is not ("http" or "https"))
+        {
+            return null;
+        }
+
+        var isOnlyHostAndPort = url.PathAndQuery == "/" && url.UserInfo.Length == 0 && HasHost(url);
+        if (!isOnlyHostAndPort)
         {
             return null;
         }
 
         // If the text has no port, use Quorate's default port instead of the 80 or 443 that Uri fills in.
-        return new(url.IsDefaultPort && !text.TrimEnd('/').EndsWith($":{url.Port}", StringComparison.Ordinal)
-            ? new UriBuilder(url) { Port = DefaultPort }.Uri
-            : url);
+        var hasPort = !url.IsDefaultPort || text.TrimEnd('/').EndsWith($":{url.Port}", StringComparison.Ordinal);
+        return new(hasPort ? url : new UriBuilder(url) { Port = DefaultPort }.Uri);
     }
 
     // As in etcd, if the socket file is named host:port, the server's certificate is verified against that host.
@@ -79,9 +96,13 @@ internal sealed record EndpointAddress(Uri Url, string? SocketPath = null)
         var file = Path.GetFileName(path);
         var colon = file.LastIndexOf(':');
         var host = colon > 0 ? ParseTcp(file[..colon], isTls) : null;
-        return file.Length > 0 && !path.Contains('\0', StringComparison.Ordinal)
-            ? (host ?? ParseTcp("localhost", isTls)!) with { SocketPath = path }
-            : null;
+        if (file.Length == 0 || path.Contains('\0', StringComparison.Ordinal))
+        {
+            return null;
+        }
+
+        host ??= ParseTcp("localhost", isTls)!;
+        return host with { SocketPath = path };
     }
 
     // Uri does not validate an internationalized host name until IdnHost is read, so read it here to fail early.

@@ -128,6 +128,7 @@ internal sealed class EndpointPool : IDisposable
 
         async Task<bool> TryResolveAsync(Endpoint endpoint)
         {
+            // Only a TCP endpoint needs a lookup. The loop repeats while that lookup is still in progress.
             while (endpoint.Address is { SocketPath: null } address)
             {
                 try

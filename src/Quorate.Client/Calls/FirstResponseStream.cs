@@ -36,9 +36,17 @@ internal sealed class FirstResponseStream(
     /// Whether the response to a plaintext request shows that the server expects TLS: it is a TLS alert or an HTTPS
     /// server's error message.
     /// </summary>
-    public static bool AsksForTls(ReadOnlySpan<byte> response) => response is [TlsAlert, 3, ..]
-        || (response.StartsWith("HTTP/1."u8) && response.IndexOf(" 400"u8) == "HTTP/1.1".Length
-            && (response.IndexOf("HTTPS"u8) >= 0 || response.IndexOf("https://"u8) >= 0));
+    public static bool AsksForTls(ReadOnlySpan<byte> response)
+    {
+        const byte TlsMajorVersion = 3;
+        if (response is [TlsAlert, TlsMajorVersion, ..])
+        {
+            return true;
+        }
+
+        var isBadRequest = response.StartsWith("HTTP/1."u8) && response.IndexOf(" 400"u8) == "HTTP/1.1".Length;
+        return isBadRequest && (response.IndexOf("HTTPS"u8) >= 0 || response.IndexOf("https://"u8) >= 0);
+    }
 
     public override ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
     {
@@ -73,6 +81,8 @@ internal sealed class FirstResponseStream(
         {
             traffic.Remove(inner);
             inner.Dispose();
+
+            // Report the close only once, and only for a connection whose first response was reported.
             if (_hasResponse && !Interlocked.Exchange(ref _isClosed, true))
             {
                 onClosed();
@@ -98,9 +108,12 @@ internal sealed class FirstResponseStream(
                 throw new IOException("the server responded with HTTP/1, but gRPC needs HTTP/2");
             }
 
-            _hasResponse = address.IsTls || !AsksForTls(buffer.Span[..count])
-                ? true
-                : throw TlsFailure.WrongScheme(address);
+            if (!address.IsTls && AsksForTls(buffer.Span[..count]))
+            {
+                throw TlsFailure.WrongScheme(address);
+            }
+
+            _hasResponse = true;
             traffic.OnRead();
             onResponse();
             if (isHttp2)

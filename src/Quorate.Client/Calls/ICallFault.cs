@@ -10,7 +10,7 @@ internal interface ICallFault
     bool IsNotDone { get; }
 
     /// <summary>Whether the call may succeed on another endpoint or a little later.</summary>
-    bool MayPass { get; }
+    bool IsTransient { get; }
 
     /// <summary>The server's error text, or null if the transport failed.</summary>
     string? ServerMessage { get; }

@@ -20,12 +20,19 @@ internal sealed class LeaderFinder(EndpointPool endpoints, QuorateClientOptions 
     private int _responses;
 
     /// <summary>Records the term of a response.</summary>
-    public void Heard(ulong term)
+    public void OnResponse(ulong term)
     {
         var moves = endpoints.Moves;
-        if ((term != Volatile.Read(ref _settledTerm) || moves != Volatile.Read(ref _settledMoves))
-            && endpoints.Count > 1 && options.PreferLeader
-            && Interlocked.Increment(ref _responses) == ResponsesBeforeSearch)
+        var isUnchangedSinceSearch =
+            term == Volatile.Read(ref _settledTerm) && moves == Volatile.Read(ref _settledMoves);
+        if (isUnchangedSinceSearch || endpoints.Count <= 1 || !options.PreferLeader)
+        {
+            return;
+        }
+
+        // Exactly one response reaches the threshold, so only one search runs. It resets the count when it ends.
+        var responses = Interlocked.Increment(ref _responses);
+        if (responses == ResponsesBeforeSearch)
         {
             _finding = endpoints.Supervisor.RunAsync("leader discovery", () => FindAsync(term, moves), _ends.Token);
         }

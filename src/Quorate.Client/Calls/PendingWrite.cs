@@ -29,7 +29,8 @@ internal abstract class PendingWrite(WriteIds ids, long startedAt) : IDisposable
         {
             // Check before resending: another cluster, or a server that ignores write ids, would apply the write again.
             var now = await ids.DiscoverAsync(endpoint, limits).ConfigureAwait(false);
-            if (now.Floor == 0 || now.ClusterId != _support!.ClusterId)
+            var ignoresWriteIds = now.Floor == 0;
+            if (ignoresWriteIds || now.ClusterId != _support!.ClusterId)
             {
                 throw new RpcException(new Status(StatusCode.Unavailable, "the endpoint belongs to another cluster"));
             }
@@ -65,15 +66,22 @@ internal abstract class PendingWrite(WriteIds ids, long startedAt) : IDisposable
         }
     }
 
+    private static bool IsFinalRejection(CallFault fault, Endpoint endpoint) => fault switch
+    {
+        { IsTransient: true } or { Reason: QuorateErrorReason.Timeout } => false,
+
+        // A client that has credentials may succeed after it logs in again.
+        { Reason: QuorateErrorReason.Unauthenticated } => endpoint.Session is null,
+        _ => true,
+    };
+
     private async Task<WriteIds.Support?> TryDiscoverAsync(Endpoint endpoint, CallOptions limits)
     {
         try
         {
             return await ids.DiscoverAsync(endpoint, limits).ConfigureAwait(false);
         }
-        catch (RpcException cause) when (CallFault.Of(cause) is { MayPass: false, Reason: var reason }
-            && reason != QuorateErrorReason.Timeout
-            && (reason != QuorateErrorReason.Unauthenticated || endpoint.Session is null))
+        catch (RpcException cause) when (IsFinalRejection(CallFault.Of(cause), endpoint))
         {
             // The request that asks whether the server supports write ids was rejected, perhaps by a proxy that allows
             // only etcd's methods. Send the write without an id. This hides no client-side error, because such an error

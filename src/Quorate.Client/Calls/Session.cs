@@ -64,7 +64,14 @@ internal sealed class Session(ClientCredentials credentials, QuorateClientOption
         // client certificate's user and may fail with "permission denied". Log in again in that case too.
         var isStale = reason == QuorateErrorReason.Unauthenticated
             || (reason == QuorateErrorReason.PermissionDenied && used is { Token: null } && refreshes == 0);
-        if (!isStale || used is null or { IsBasic: true } || IsToken(credentials) || refreshes >= RefreshesMax)
+        if (!isStale)
+        {
+            return false;
+        }
+
+        // A fixed token, or a password that is sent with each call, would be the same after another login.
+        var isRenewable = used is { IsBasic: false } && !IsToken(credentials);
+        if (!isRenewable || refreshes >= RefreshesMax)
         {
             return false;
         }
@@ -85,7 +92,8 @@ internal sealed class Session(ClientCredentials credentials, QuorateClientOption
 
             if (!_pending.TryGetValue(endpoint, out pending))
             {
-                pending = _pending[endpoint] = Task.Run(() => LogInAsync(endpoint), CancellationToken.None);
+                pending = Task.Run(() => LogInAsync(endpoint), CancellationToken.None);
+                _pending[endpoint] = pending;
             }
         }
 
@@ -135,36 +143,45 @@ internal sealed class Session(ClientCredentials credentials, QuorateClientOption
             var actual = await ResolveAsync().ConfigureAwait(false);
             if (IsToken(actual))
             {
-                return login = new Login(actual.Secret);
+                login = new Login(actual.Secret);
+                return login;
             }
 
             _basic = Login.Basic(actual);
             var request = new AuthenticateRequest { Name = actual.User, Password = actual.Secret };
             var limits = new CallOptions(Caller.LeaderNeeded, DateTime.UtcNow + options.CallTimeout);
             var response = await endpoint.Login.AuthenticateAsync(request, limits).ResponseAsync.ConfigureAwait(false);
-            return login = new Login(response.Token);
+            login = new Login(response.Token);
+            return login;
         }
         catch (RpcException cause)
             when (CallFault.Of(cause).Reason is QuorateErrorReason.AuthNotEnabled or QuorateErrorReason.Unsupported)
         {
-            return login = new Login(token: null);
+            login = new Login(token: null);
+            return login;
         }
-        catch (RpcException cause) when (CallFault.Of(cause) is { IsByQuorate: true, MayPass: true } fault
+        catch (RpcException cause) when (CallFault.Of(cause) is { IsByQuorate: true, IsTransient: true } fault
             && fault.Reason is QuorateErrorReason.NoLeader or QuorateErrorReason.Refused)
         {
             // Fall back to sending the password with each call. No token can be issued without a leader, but status
             // requests, stale reads and snapshots must still work during such an outage.
-            return login = _basic!;
+            login = _basic!;
+            return login;
         }
         finally
         {
             lock (_gate)
             {
                 _pending.Remove(endpoint);
-                if (login is { IsBasic: false } || (login is not null && _current is null))
+                if (login is { IsBasic: false })
                 {
                     _token = login.Token;
-                    Volatile.Write(ref _current, login.IsBasic ? null : login);
+                    Volatile.Write(ref _current, login);
+                }
+                else if (login is { IsBasic: true } && _current is null)
+                {
+                    // The fallback does not become the current login, so the next call asks for a token again.
+                    _token = login.Token;
                 }
             }
         }

@@ -78,9 +78,15 @@ internal sealed class StallDetector(
 
             // Start probing the other endpoints one tick before the failover is due, so that their responses arrive in
             // time.
-            for (var i = 0; i < others.Length && ticks >= TicksBeforeFailover - 1; i++)
+            if (ticks < TicksBeforeFailover - 1)
             {
-                if (probes[i] is { IsCompleted: true } probe && await probe.ConfigureAwait(false))
+                continue;
+            }
+
+            for (var i = 0; i < others.Length; i++)
+            {
+                var isServing = probes[i] is { IsCompleted: true } probe && await probe.ConfigureAwait(false);
+                if (isServing)
                 {
                     FailOver(others[i]);
                     return;

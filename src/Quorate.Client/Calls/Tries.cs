@@ -55,18 +55,11 @@ internal sealed class Tries(EndpointPool endpoints, QuorateClientOptions options
         _tlsFaultsInRow = fault is TlsFault ? _tlsFaultsInRow + 1 : 0;
 
         // Fail over even if this call will not be retried, so that the next call avoids an unresponsive endpoint.
-        var next = fault.MayPass || !fault.IsNotDone ? endpoints.After(failed) : failed;
-        if (fault is CallFault { IsRecorded: true } && !IsPlannedAgain)
-        {
-            _unconfirmed = null;
-        }
-        else if (!fault.IsNotDone && !isIdempotent)
-        {
-            _unconfirmed ??= (fault, failed);
-        }
-
+        var isFinalRejection = !fault.IsTransient && fault.IsNotDone;
+        var next = isFinalRejection ? failed : endpoints.After(failed);
+        TrackUnconfirmed(fault, failed);
         var cannotResend = IsInDoubt && (!hasWriteId || endpoints.Closed.IsCancellationRequested);
-        if (!fault.MayPass || cannotResend)
+        if (!fault.IsTransient || cannotResend)
         {
             throw Fail(fault.ToException(failed));
         }
@@ -91,13 +84,10 @@ internal sealed class Tries(EndpointPool endpoints, QuorateClientOptions options
             throw Fail(fault.ToException(failed));
         }
 
-        if (_failures % endpoints.Count == 0)
+        var isRoundOver = _failures % endpoints.Count == 0;
+        if (isRoundOver)
         {
-            // Normally, stop retrying after LeaderTimeout. If an attempt may have been applied, retry for the whole
-            // call timeout instead: giving up would leave the caller with an unknown outcome, the worst result.
-            // Do the same during a DNS lookup, because that endpoint has not been tried yet.
-            var isLate = !_awaitsLookup && Elapsed + _pause >= options.LeaderTimeout;
-            if (_pause >= Left || (!IsInDoubt && (isLate || endpoints.Monitor.RejectsCalls)))
+            if (ShouldGiveUp())
             {
                 throw Fail(_error);
             }
@@ -120,6 +110,35 @@ internal sealed class Tries(EndpointPool endpoints, QuorateClientOptions options
         var (fault, at) = _unconfirmed!.Value;
         endpoints.Logger.OutcomeUnknown(at.Name, fault.Reason);
         return fault.ToUnknownOutcome(at);
+    }
+
+    // Remembers the first attempt that may have been applied, until an error proves that none was.
+    private void TrackUnconfirmed(ICallFault fault, Endpoint failed)
+    {
+        var provesNoneApplied = fault is CallFault { IsRecorded: true } && !IsPlannedAgain;
+        var mayBeApplied = !fault.IsNotDone;
+        if (provesNoneApplied)
+        {
+            _unconfirmed = null;
+        }
+        else if (mayBeApplied && !isIdempotent)
+        {
+            _unconfirmed ??= (fault, failed);
+        }
+    }
+
+    // Normally, stop retrying after LeaderTimeout. If an attempt may have been applied, retry for the whole call
+    // timeout instead: giving up would leave the caller with an unknown outcome, the worst result. Do the same during a
+    // DNS lookup, because that endpoint has not been tried yet.
+    private bool ShouldGiveUp()
+    {
+        var isPastLeaderTimeout = !_awaitsLookup && Elapsed + _pause >= options.LeaderTimeout;
+        if (_pause >= Left)
+        {
+            return true;
+        }
+
+        return !IsInDoubt && (isPastLeaderTimeout || endpoints.Monitor.RejectsCalls);
     }
 
     // Returns the error to report if the call fails. An error from a member is more useful than a failure to connect.
@@ -145,14 +164,19 @@ internal sealed class Tries(EndpointPool endpoints, QuorateClientOptions options
     // because it is more informative than a closed port.
     private static QuorateException Combine(QuorateException first, QuorateException next)
     {
-        var main = next.Reason == QuorateErrorReason.TlsHandshakeFailed && first.Reason != next.Reason ? next : first;
-        return IsNotConnected(first) && IsNotConnected(next)
-            ? new(main.Reason, $"{first.Message}; {next.Message}", main.InnerException)
-            {
-                Endpoint = main.Endpoint,
-                Details = main.Details,
-            }
-            : first;
+        var areConnectionErrors = IsNotConnected(first) && IsNotConnected(next);
+        if (!areConnectionErrors)
+        {
+            return first;
+        }
+
+        var isFirstTlsFailure = next.Reason == QuorateErrorReason.TlsHandshakeFailed && first.Reason != next.Reason;
+        var main = isFirstTlsFailure ? next : first;
+        return new(main.Reason, $"{first.Message}; {next.Message}", main.InnerException)
+        {
+            Endpoint = main.Endpoint,
+            Details = main.Details,
+        };
     }
 
     private static bool IsNotConnected(QuorateException error) => error.ServerMessage is null

@@ -151,7 +151,7 @@ internal sealed class LeaseRenewer : IAsyncDisposable
         {
             _endpoints.After(endpoint);
         }
-        else if (!fault.MayPass && login is null or { IsBasic: true } && endpoint.Session is { } session)
+        else if (!fault.IsTransient && login is null or { IsBasic: true } && endpoint.Session is { } session)
         {
             // The password is wrong. Only a callback can supply another one before the leases expire.
             if (session.IsRotating)

@@ -514,7 +514,7 @@ internal sealed class WatchStream(Caller caller, QuorateClientOptions options, M
             // One request has ended the stream. The other watches resume.
             FailAll(watcher => watcher == oversized, fault.ToException(endpoint));
         }
-        else if (fault is { MayPass: false, IsNotDone: true })
+        else if (fault is { IsTransient: false, IsNotDone: true })
         {
             FailAll(static _ => true, fault.ToException(endpoint));
         }

@@ -35,21 +35,30 @@ internal sealed class TlsDiagnosis(EndpointAddress address, QuorateClientOptions
         // If there was no response, open a test connection to check for a TLS problem. Skip this for a write sent over
         // plaintext HTTP: a Quorate port that expects TLS would have responded, so TLS cannot be the cause.
         var failure = CallFault.Find<TlsFailure>(fault.TransportError);
-        if (failure is null && CallFault.Find<NoResponseException>(fault.TransportError) is not null && !IsReconnecting
-            && (address.IsTls || (mayProbePlaintext && fault is not HttpFault { IsWrite: true })))
+        var isHttpWrite = fault is HttpFault { IsWrite: true };
+        var mayProbe = address.IsTls || (mayProbePlaintext && !isHttpWrite);
+        var isUnexplainedSilence =
+            failure is null && CallFault.Find<NoResponseException>(fault.TransportError) is not null && !IsReconnecting;
+        if (isUnexplainedSilence && mayProbe)
         {
             failure = await ProbeAsync(cancellationToken).ConfigureAwait(false);
 
             // Check again, because a working connection may have been reset during the probe.
-            failure = failure is { IsInferred: true } && IsReconnecting ? null : failure;
+            if (failure is { IsInferred: true } && IsReconnecting)
+            {
+                return fault;
+            }
         }
 
         // Without a TLS alert, TLS is only the suspected cause. An HTTP/1.1 write may still have been applied, so keep
         // its original error. HTTP/2 has no such risk: a server sends SETTINGS before it handles any request, so a
         // server that sent nothing has applied nothing.
-        return failure is null || (failure.IsInferred && fault is HttpFault { IsWrite: true })
-            ? fault
-            : new TlsFault(failure, IsHttp: fault is HttpFault);
+        if (failure is null || (failure.IsInferred && isHttpWrite))
+        {
+            return fault;
+        }
+
+        return new TlsFault(failure, IsHttp: fault is HttpFault);
     }
 
     private async Task<TlsFailure?> ProbeAsync(CancellationToken cancellationToken)
@@ -79,12 +88,13 @@ internal sealed class TlsDiagnosis(EndpointAddress address, QuorateClientOptions
         }
         catch (NoResponseException)
         {
+            // The handshake got no TLS response. Check whether the server speaks plaintext instead.
             using var plain = await Connections.OpenAsync(address, options, cancellationToken).ConfigureAwait(false);
             var (response, _) = await GreetAsync(plain, cancellationToken).ConfigureAwait(false);
-            return response is [_, _, _, SettingsFrame, ..]
-                || (response.AsSpan().StartsWith("HTTP/"u8) && !FirstResponseStream.AsksForTls(response))
-                    ? TlsFailure.WrongScheme(address)
-                    : null;
+            var speaksHttp2 = response is [_, _, _, SettingsFrame, ..];
+            var speaksPlaintext = speaksHttp2
+                || (response.AsSpan().StartsWith("HTTP/"u8) && !FirstResponseStream.AsksForTls(response));
+            return speaksPlaintext ? TlsFailure.WrongScheme(address) : null;
         }
     }
 

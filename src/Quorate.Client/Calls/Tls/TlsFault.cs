@@ -14,7 +14,7 @@ internal sealed record TlsFault(TlsFailure Failure, bool IsHttp) : ICallFault
 
     public bool IsNotDone => true;
 
-    public bool MayPass => true;
+    public bool IsTransient => true;
 
     public string? ServerMessage => null;
 

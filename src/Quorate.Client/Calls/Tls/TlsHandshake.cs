@@ -26,8 +26,7 @@ internal sealed partial class TlsHandshake(EndpointAddress address, TlsSettings 
             ApplicationProtocols = [protocol],
             ClientCertificateContext = _identity,
             CertificateChainPolicy = ChainVerifier.OfflinePolicy(),
-            RemoteCertificateValidationCallback = (_, certificate, chain, _) => settings.Options.InsecureSkipVerify
-                || (_rejection = Check(certificate as X509Certificate2, chain)) is null,
+            RemoteCertificateValidationCallback = (_, certificate, chain, _) => AcceptServer(certificate, chain),
 
             // A resumed session would keep using a certificate that has been replaced.
             AllowTlsResume = false,
@@ -97,6 +96,18 @@ internal sealed partial class TlsHandshake(EndpointAddress address, TlsSettings 
         certificate.NotAfter < DateTime.Now ? $"expired at {certificate.NotAfter.ToUniversalTime():u}"
         : certificate.NotBefore > DateTime.Now ? $"is not valid until {certificate.NotBefore.ToUniversalTime():u}"
         : null;
+
+    // The validation callback can return only a boolean, so this keeps the reason for the handshake's error.
+    private bool AcceptServer(X509Certificate? certificate, X509Chain? chain)
+    {
+        if (settings.Options.InsecureSkipVerify)
+        {
+            return true;
+        }
+
+        _rejection = Check(certificate as X509Certificate2, chain);
+        return _rejection is null;
+    }
 
     // Returns why the server's certificate is rejected, or null.
     private string? Check(X509Certificate2? certificate, X509Chain? chain)
