@@ -107,8 +107,14 @@ internal sealed class Attempts(IHostedMember member, TimeProvider time, Cancella
     // down or transferring leadership.
     private async ValueTask<bool> WaitToRetryAsync(RefusalReason? rejected, CallOptions options)
     {
-        if (options.Wait - options.Deadline.Elapsed <= TimeSpan.Zero
-            || !(IsTransient(rejected) || (options.WaitsForSpace && rejected == RefusalReason.Overloaded)))
+        var waitLeft = options.Wait - options.Deadline.Elapsed;
+        if (waitLeft <= TimeSpan.Zero)
+        {
+            return false;
+        }
+
+        var isRetryable = IsTransient(rejected) || (options.WaitsForSpace && rejected == RefusalReason.Overloaded);
+        if (!isRetryable)
         {
             return false;
         }

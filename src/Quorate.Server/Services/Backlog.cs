@@ -33,6 +33,8 @@ internal sealed class Backlog(IHostedMember member, int entriesMax)
             // Never reject a renewal: heavy writes must not make leases expire. In etcd they cannot, because its
             // renewals bypass the log.
             LeaseRenewCommand => false,
+
+            // These commands help to recover from an overload, so they get twice the limit.
             LeaseRevokeCommand or PolicyCommand or CompactCommand or PurgeCommand or AlarmCommand =>
                 raft.Commit.Value > raft.Applied.Value + (2 * (ulong)entriesMax),
             _ => true,

@@ -223,6 +223,7 @@ internal sealed class Outages(IHostedMember member, MemberOptions settings, Func
             gone += voters.BinarySearch(peer.Id) >= 0 ? 1 : 0;
         }
 
+        // The set of outgoing voters is empty outside a joint configuration, and then needs no majority.
         return 2 * gone < voters.Length || voters.IsEmpty;
     }
 

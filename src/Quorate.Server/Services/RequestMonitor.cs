@@ -218,7 +218,12 @@ internal sealed class RequestMonitor(
 
         var wall = time.GetUtcNow();
         var now = time.GetTimestamp();
-        foreach (var step in IsTraced ? steps : [])
+        if (!IsTraced)
+        {
+            return;
+        }
+
+        foreach (var step in steps)
         {
             using var span = ServerTraces.Source.StartActivity(
                 ActivityKind.Internal, startTime: wall - time.GetElapsedTime(step.Began, now), name: step.Name);

@@ -88,7 +88,11 @@ internal static class ServingGate
         var wait = Math.Max(asked.Ticks, member.Raft.Leader == NodeId.None ? 0 : UsualWait.Ticks);
 
         // Cap the wait for a stale read: its caller would rather try another member than wait long for this one.
-        wait = options.Level == ReadLevel.Stale ? Math.Min(wait, UsualWait.Ticks) : wait;
+        if (options.Level == ReadLevel.Stale)
+        {
+            wait = Math.Min(wait, UsualWait.Ticks);
+        }
+
         return new TimeSpan(Math.Min(wait, options.Deadline.Left.Ticks));
     }
 }

@@ -106,7 +106,8 @@ internal sealed class BrowseCalls(IHostedMember member, KvCalls kv)
         Privilege needed, CallOptions options, Func<ReadView, UserPermissions, T> read, bool readsValues = true)
     {
         options = options with { IsExpensive = true };
-        if (!(await kv.ViewAsync(needed, options)).TryGet(out var view, out var error))
+        var opened = await kv.ViewAsync(needed, options);
+        if (!opened.TryGet(out var view, out var error))
         {
             return error;
         }

@@ -30,6 +30,8 @@ internal sealed class FolderListing : IRangeSink
         var scanner = new KeyScanner(view, readable, EntriesMax);
         var rest = query.Rest;
         var cursor = scanner.Scan(rest, listing);
+
+        // TryTake stops the scan at each subfolder. Count that folder's keys, and resume after it.
         while (listing._folder is { } folder)
         {
             var end = KeyRange.PrefixEnd(folder);
@@ -40,7 +42,8 @@ internal sealed class FolderListing : IRangeSink
 
         // If the whole folder fits on this page, add up the key counts on the page instead of scanning the folder
         // again.
-        var count = query.Cursor.Length == 0 && cursor is null
+        var isOnlyPage = query.Cursor.Length == 0 && cursor is null;
+        var count = isOnlyPage
             ? new KeyCount(
                 listing._keys.Count + listing._folders.Sum(static folder => folder.Count.Keys),
                 listing._folders.TrueForAll(static folder => folder.Count.IsExact))

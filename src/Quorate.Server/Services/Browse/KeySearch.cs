@@ -30,6 +30,7 @@ internal sealed record KeySearch(string Text, bool InValues = false, bool WithDe
         {
             if (found.Count == query.Limit || visits == VisitsMax || bytes >= BytesMax)
             {
+                // The cursor is the shortest prefix of this key that sorts after the previous key.
                 cursor = latest.Key[..(latest.Key.CommonPrefixLength(previous) + 1)].ToArray();
                 break;
             }
@@ -37,7 +38,13 @@ internal sealed record KeySearch(string Text, bool InValues = false, bool WithDe
             if (WithDeleted || !latest.IsDelete)
             {
                 examined++;
-                if (Matches(latest.Key, ref bytes) || (InValues && Matches(LastValue(latest, values), ref bytes)))
+                var isMatch = Matches(latest.Key, ref bytes);
+                if (!isMatch && InValues)
+                {
+                    isMatch = Matches(LastValue(latest, values), ref bytes);
+                }
+
+                if (isMatch)
                 {
                     bytes += latest.ValueLength;
                     found.Add(KeySummary.Of(latest.Show(values), latest.IsDelete));
@@ -45,7 +52,8 @@ internal sealed record KeySearch(string Text, bool InValues = false, bool WithDe
             }
 
             previous = latest.Key;
-            if (++visits % VisitsPerYield == 0)
+            visits++;
+            if (visits % VisitsPerYield == 0)
             {
                 ReadPacing.Yield();
             }

@@ -48,9 +48,12 @@ internal sealed class LeaseListing(ReadView view, UserPermissions user, Func<Lea
     {
         List<Excerpt> keys = [];
         var next = _leased.FindFirst(lease.Id, cursor);
-        for (; next is not null && keys.Count < limit; next = _leased.FindFirst(lease.Id, [.. next, 0]))
+        while (next is not null && keys.Count < limit)
         {
             keys.Add(Excerpt.OfKey(next));
+
+            // Appending a zero byte gives the smallest key after this one.
+            next = _leased.FindFirst(lease.Id, [.. next, 0]);
         }
 
         var rest = next is null ? null : Excerpt.OfKey(next).Bytes;

@@ -27,13 +27,14 @@ internal sealed class LockListing : IRangeSink
         foreach (var (lease, key) in leased.Take(LeasedKeysMax))
         {
             var prefix = key.AsMemory(0, key.AsSpan().LastIndexOf((byte)'/') + 1);
-            if (!prefix.IsEmpty && IsIdOf(lease, key.AsSpan(prefix.Length))
-                && (user.IsRoot || user.CanRead(prefix.Span, KeyRange.PrefixEnd(prefix.Span))))
+            var isLockKey = !prefix.IsEmpty && IsIdOf(lease, key.AsSpan(prefix.Length));
+            if (isLockKey && (user.IsRoot || user.CanRead(prefix.Span, KeyRange.PrefixEnd(prefix.Span))))
             {
                 queues.Add(prefix);
             }
         }
 
+        // The one extra queue becomes the cursor of the next page.
         var page = queues.SkipWhile(prefix => prefix.Span.SequenceCompareTo(cursor) < 0).Take(limit + 1).ToList();
         var locks = page.Take(limit).Select(prefix => Summarize(view, readable, timeOf, prefix));
         return new LockPage(

@@ -23,14 +23,18 @@ internal static class RecentChanges
             return new ChangePage(view.Revision, [], IsComplete: true);
         }
 
-        var from = after + 1 >= view.CompactRevision.Value ? after + 1 : view.CompactRevision.Value + 1;
+        var isCompacted = after + 1 < view.CompactRevision.Value;
+        var from = isCompacted ? view.CompactRevision.Value + 1 : after + 1;
         var scope = new SpanSet(readable.Intersect(range));
 
         // Scan only the last few revisions first. If the prefix is written often, they hold a full page of changes.
-        if (now - from > RecentRevisions
-            && Collect(view, scope, OfLog(view, now - RecentRevisions)) is { Changes.Count: ChangesMax } busy)
+        if (now - from > RecentRevisions)
         {
-            return busy with { IsComplete = false };
+            var recent = Collect(view, scope, OfLog(view, now - RecentRevisions));
+            if (recent.Changes.Count == ChangesMax)
+            {
+                return recent with { IsComplete = false };
+            }
         }
 
         // For a small key range, use the key index, whose cost does not depend on writes to other keys. If the range is

@@ -53,21 +53,33 @@ internal sealed class ClusterCalls(
     public async ValueTask<Failure?> AuthorizeChangeAsync(Access access, CallOptions options, bool isMove = false)
     {
         var denial = await auth.AuthorizeAsync(options.Caller, access, options.CallerGone);
-        if (denial is not null || (isMove && !FollowsAnother))
+        if (denial is not null)
         {
             return denial;
         }
 
-        if (!NeedsNoWait(member.Status) && !await member.SeesAsync(NeedsNoWait, options))
+        if (isMove && !FollowsAnother)
+        {
+            return null;
+        }
+
+        var canProceed = NeedsNoWait(member.Status) || await member.SeesAsync(NeedsNoWait, options);
+        if (!canProceed)
         {
             return Failures.Of(
                 ChangeOutcome.NotDone(ChangeRefusal.NoLeader, "no leader; an election may be in progress"));
         }
 
-        var behind = LeadsHere || IsOutside(member.Status)
-            ? null
-            : Failures.Of(await member.ReadIndexAsync(options.Deadline.Left));
-        return behind ?? await auth.AuthorizeAsync(options.Caller, access, options.CallerGone);
+        if (!LeadsHere && !IsOutside(member.Status))
+        {
+            var readIndex = await member.ReadIndexAsync(options.Deadline.Left);
+            if (Failures.Of(readIndex) is { } notCaughtUp)
+            {
+                return notCaughtUp;
+            }
+        }
+
+        return await auth.AuthorizeAsync(options.Caller, access, options.CallerGone);
 
         static bool NeedsNoWait(MemberStatus status) => status.Raft.Leader != NodeId.None || IsOutside(status);
 
@@ -268,7 +280,9 @@ internal sealed class ClusterCalls(
         var status = member.Status;
         var cluster = status.ClusterId.ToString("x32", CultureInfo.InvariantCulture);
         var id = status.Raft.Self.Value.ToString("x16", CultureInfo.InvariantCulture);
-        return (order.ClusterId ?? cluster) == cluster && (order.MemberId ?? id) == id
+        var isThisCluster = order.ClusterId is null || order.ClusterId == cluster;
+        var isThisMember = order.MemberId is null || order.MemberId == id;
+        return isThisCluster && isThisMember
             ? null
             : new Failure(
                 FailureCode.OtherCluster,

@@ -19,7 +19,8 @@ internal sealed class ReconfigCalls(
     {
         if (options.Level != ReadLevel.Stale)
         {
-            if (!(await kv.ViewAsync(Privilege.AnyUser, options)).TryGet(out var view, out var rejected))
+            var opened = await kv.ViewAsync(Privilege.AnyUser, options);
+            if (!opened.TryGet(out var view, out var rejected))
             {
                 return rejected;
             }
@@ -35,15 +36,32 @@ internal sealed class ReconfigCalls(
     {
         string[] sorted = [.. urls.Select(static url => url.Trim()).Order(StringComparer.Ordinal)];
         var change = new MemberChange.Announce(sorted, isLearner);
-        var rejected = CheckUrls(change, sorted)
-            ?? (limits.StrictReconfigCheck ? ReconfigRules.CheckGrowth(member.Status, isLearner) : null);
-        if (rejected is null && isLearner && (await ListAsync(options)).TryGet(out var status, out rejected))
+        if (CheckUrls(change, sorted) is { } invalid)
         {
-            rejected = ReconfigRules.CheckLearner(status, sorted, limits.Learners);
+            return invalid;
         }
 
-        if (rejected is not null
-            || !(await cluster.ChangeAsync(change, force: false, options)).TryGet(out var added, out rejected))
+        if (limits.StrictReconfigCheck && ReconfigRules.CheckGrowth(member.Status, isLearner) is { } unsafeGrowth)
+        {
+            return unsafeGrowth;
+        }
+
+        if (isLearner)
+        {
+            var listed = await ListAsync(options);
+            if (!listed.TryGet(out var status, out var listFailure))
+            {
+                return listFailure;
+            }
+
+            if (ReconfigRules.CheckLearner(status, sorted, limits.Learners) is { } learnerRejection)
+            {
+                return learnerRejection;
+            }
+        }
+
+        var changed = await cluster.ChangeAsync(change, force: false, options);
+        if (!changed.TryGet(out var added, out var rejected))
         {
             return rejected;
         }
@@ -103,7 +121,8 @@ internal sealed class ReconfigCalls(
         // The leader waits for a lagging learner to catch up. Give the leader only half of the remaining time, so that
         // its rejection arrives before the caller's deadline.
         var sooner = options with { Deadline = Deadline.After(time, options.Deadline.Left / 2) };
-        if ((await cluster.ChangeAsync(new MemberChange.Promote(id), force: false, sooner)).Rejected is { } rejected)
+        var promoted = await cluster.ChangeAsync(new MemberChange.Promote(id), force: false, sooner);
+        if (promoted.Rejected is { } rejected)
         {
             return rejected;
         }

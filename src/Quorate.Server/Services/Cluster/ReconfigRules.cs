@@ -42,12 +42,18 @@ internal static class ReconfigRules
         var voters = VotersOf(status);
         if (voters.Find(voter => voter.Id == id) is not { IsAnnounced: false } leaving)
         {
+            // Removing a non-voter, or a voter that never started, cannot cost the cluster its majority.
             return null;
         }
 
         voters.Remove(leaving);
-        return CheckStarted(voters, voters.Count)
-            ?? (IsConnected(status, leaving) ? CheckConnected(status, voters, voters.Count) : null);
+        if (CheckStarted(voters, voters.Count) is { } tooFewStarted)
+        {
+            return tooFewStarted;
+        }
+
+        // Removing a disconnected voter leaves as many connected voters as before.
+        return IsConnected(status, leaving) ? CheckConnected(status, voters, voters.Count) : null;
     }
 
     /// <summary>

@@ -62,18 +62,19 @@ internal sealed class EditCalls(KvCalls kv, HistoryCalls history)
         {
             var planned = await HistoryRead.RunAsync(
                 kv.Reads, needed, options, context => Plan(context, edit, isDryRun, preview, attempts));
-            if (!planned.TryGet(out var plan, out var error))
+            if (!planned.TryGet(out var plan, out var planFailure))
             {
-                return error;
+                return planFailure;
             }
 
+            // A dry run, a replayed edit and an edit that changes nothing have nothing to write.
             if (plan.Commit is null)
             {
                 return plan.Result;
             }
 
             var written = await kv.WriteAsync(plan.Commit, options with { RequestId = plan.Id });
-            if (written.TryGet(out var done, out error))
+            if (written.TryGet(out var done, out var error))
             {
                 return plan.Result with
                 {
@@ -93,9 +94,14 @@ internal sealed class EditCalls(KvCalls kv, HistoryCalls history)
             attempts.Conflict = error.Result?.Conflict;
             var isOutdated = error.Code == FailureCode.LeaseNotFound
                 || error.Result?.Error is ApplyError.Conflict or ApplyError.BaseCompacted;
-            if (!isOutdated || attempt >= AttemptsMax || options.Deadline.IsOver)
+            if (!isOutdated)
             {
-                return isOutdated ? HistoryFailures.KeepsChanging : error;
+                return error;
+            }
+
+            if (attempt >= AttemptsMax || options.Deadline.IsOver)
+            {
+                return HistoryFailures.KeepsChanging;
             }
         }
     }
@@ -158,9 +164,13 @@ internal sealed class EditCalls(KvCalls kv, HistoryCalls history)
         var view = context.View;
         var options = context.Options;
         byte[] id = [];
-        if (!isDryRun && !options.RequestId.IsEmpty && FindEarlier(view, edit, options, out id) is { } earlier)
+        if (!isDryRun && !options.RequestId.IsEmpty)
         {
-            return Failures.Of(earlier) is { } failure ? failure : Replay(view, earlier.Revision.Value);
+            var stored = FindEarlier(view, edit, options, out id);
+            if (stored is { } earlier)
+            {
+                return Failures.Of(earlier) is { } failure ? failure : Replay(view, earlier.Revision.Value);
+            }
         }
 
         var plan = CreatePlan(view, edit, preview, attempts);
@@ -171,7 +181,8 @@ internal sealed class EditCalls(KvCalls kv, HistoryCalls history)
 
         // Authorize again after planning, because only the plan shows which leases the edit uses and which keys an undo
         // affects.
-        if (view.Scope is not null && plan.ToCommit(withValues: false) is { } outline
+        var isCallerRestricted = view.Scope is not null;
+        if (isCallerRestricted && plan.ToCommit(withValues: false) is { } outline
             && Authorizer.Check(options.Caller, Privilege.Run(outline), view) is { } denial)
         {
             return denial;

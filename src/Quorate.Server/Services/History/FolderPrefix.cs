@@ -53,6 +53,8 @@ internal static class FolderPrefix
     public static List<string> CheckCopy(
         Name source, Name destination, IEnumerable<Name> keys, Predicate<Name>? exists = null)
     {
+        // Copying "a/" to "b" joins two names: "a/x" becomes "bx". Copying "a" to "b/" doubles the separator: "a/x"
+        // becomes "b//x". So a join affects keys with no separator after the source, and doubling those with one.
         var isJoined = IsFolder(source) && EndsInName(destination.Span);
         var isDoubled = EndsInName(source.Span) && IsFolder(destination);
         var misnamed = (isJoined || isDoubled ? keys : [])
@@ -74,6 +76,8 @@ internal static class FolderPrefix
     public static IEnumerable<Name> Under(Name prefix, IEnumerable<Name> keys) =>
         keys.Where(key => key.Span.StartsWith(prefix.Span));
 
+    // Warns if a prefix such as "app" seems to mean the folder "app/", but also selects a key such as "apple". Returns
+    // at most one warning.
     private static List<string> FindNeighbor(Name prefix, IEnumerable<Name> keys, Predicate<Name>? exists, string what)
     {
         var folders =

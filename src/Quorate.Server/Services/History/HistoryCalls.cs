@@ -53,7 +53,8 @@ internal sealed class HistoryCalls(IHostedMember member, KvCalls kv, TimeProvide
     /// <summary>Reads one key as of a given revision or time.</summary>
     public async ValueTask<Outcome<Found>> GetAsync(byte[] key, StorePoint at, CallOptions options)
     {
-        if (!(await DiffAsync(new(new KeySpan(key)) { To = at }, options)).TryGet(out var page, out var error))
+        var diffed = await DiffAsync(new(new KeySpan(key)) { To = at }, options);
+        if (!diffed.TryGet(out var page, out var error))
         {
             return error;
         }
@@ -68,8 +69,13 @@ internal sealed class HistoryCalls(IHostedMember member, KvCalls kv, TimeProvide
     /// </summary>
     public async ValueTask<Outcome<RangeReading>> RangeAsync(RangeQuery query, StorePoint at, CallOptions options)
     {
-        at = query.Revision > 0 ? StorePoint.AtRevision(query.Revision) : at;
-        if (!(await kv.ViewAsync(Privilege.Read(query), options)).TryGet(out var view, out var error))
+        if (query.Revision > 0)
+        {
+            at = StorePoint.AtRevision(query.Revision);
+        }
+
+        var opened = await kv.ViewAsync(Privilege.Read(query), options);
+        if (!opened.TryGet(out var view, out var error))
         {
             return error;
         }
@@ -90,11 +96,21 @@ internal sealed class HistoryCalls(IHostedMember member, KvCalls kv, TimeProvide
     /// <summary>Discards all versions of some keys except the current ones.</summary>
     public async ValueTask<Outcome<PurgeResult>> PurgeAsync(KeySpan keys, CallOptions options)
     {
-        var matched = HistoryFailures.Validate(keys) ?? await HistoryRead.RunAsync<long>(
+        if (HistoryFailures.Validate(keys) is { } invalid)
+        {
+            return invalid;
+        }
+
+        var matched = await HistoryRead.RunAsync<long>(
             kv.Reads, Privilege.Root, options with { Level = ReadLevel.Default },
             context => new PendingCopy<long>(Bytes: 0, context.View.History.Keys(keys).LongCount));
-        if ((matched.Rejected
-            ?? (await kv.WriteAsync(new PurgeCommand(keys.Key, keys.RangeEnd), options)).Rejected) is { } error)
+        if (matched.Rejected is { } readFailure)
+        {
+            return readFailure;
+        }
+
+        var purged = await kv.WriteAsync(new PurgeCommand(keys.Key, keys.RangeEnd), options);
+        if (purged.Rejected is { } error)
         {
             return error;
         }

@@ -176,9 +176,8 @@ internal static class HistoryFailures
     private static Failure NotAllKept(HistoryFault fault)
     {
         var prefix = Show(fault.Key);
-        var word = Encoding.UTF8.GetBytes(prefix).AsSpan().SequenceEqual(fault.Key) && !prefix.StartsWith('-')
-            ? TypedCommand.Word(prefix)
-            : "PREFIX";
+        var canBeTyped = Encoding.UTF8.GetBytes(prefix).AsSpan().SequenceEqual(fault.Key) && !prefix.StartsWith('-');
+        var word = canBeTyped ? TypedCommand.Word(prefix) : "PREFIX";
         var next = fault.Key is null
             ? $"if a policy keeps some of its keys, name their prefix; {KeepMore}"
             : $"its changes under \"{prefix}\" are kept: undo only those with `quorate revert {word} --revision "

@@ -34,7 +34,8 @@ internal static class HistoryRead
             var options = context.Options;
             var isCold = ValueReads.MayBeCold(context.View);
             options.CallerGone.ThrowIfCancellationRequested();
-            if (!(await context.Values.RunAsync(isCold, context, select, options)).TryGet(out var copy, out var error))
+            var selected = await context.Values.RunAsync(isCold, context, select, options);
+            if (!selected.TryGet(out var copy, out var error))
             {
                 return error;
             }

@@ -29,9 +29,13 @@ internal static class OrleansKeys
         && view.History.Keys(new(prefix, KeyRange.PrefixEnd(prefix))).Take(1).Any(static row => IsRow(row.Key));
 
     // A row is named IP:PORT@GENERATION.
-    private static bool IsRow(ReadOnlySpan<byte> key) => IsTable(Split(Split(key, out var name), out var kind))
-        && (kind.SequenceEqual("silos"u8) || kind.SequenceEqual("heartbeats"u8))
-        && name.Contains((byte)':') && name.Contains((byte)'@');
+    private static bool IsRow(ReadOnlySpan<byte> key)
+    {
+        var folder = Split(key, out var name);
+        var table = Split(folder, out var kind);
+        var isInRowFolder = IsTable(table) && (kind.SequenceEqual("silos"u8) || kind.SequenceEqual("heartbeats"u8));
+        return isInRowFolder && name.Contains((byte)':') && name.Contains((byte)'@');
+    }
 
     private static bool IsTable(ReadOnlySpan<byte> folder) => Split(folder, out _).EndsWith("/clusters"u8);
 

@@ -24,13 +24,26 @@ internal sealed class ClaimConflicts(Authorizer auth, Attempts attempts, WritePi
                     return Failures.Of(RefusalReason.Overloaded);
                 }
             }
-            else if (result.Error != ApplyError.Reserved || !await WaitForChangeAsync(claims, options))
+            else if (result.Error == ApplyError.Reserved)
             {
-                break;
+                var haveClaimsChanged = await WaitForChangeAsync(claims, options);
+                if (!haveClaimsChanged)
+                {
+                    return outcome;
+                }
+            }
+            else
+            {
+                return outcome;
             }
 
-            // Any other error is stored under the request id. Those commands are safe to repeat without one.
-            options = result.Error == ApplyError.Reserved ? options : options with { RequestId = default };
+            // Every error except Reserved is stored under the request id, so a retry with that id would get the same
+            // error. Those commands are safe to repeat without one.
+            if (result.Error != ApplyError.Reserved)
+            {
+                options = options with { RequestId = default };
+            }
+
             outcome = await writes.ProposeAsync(proposal.Valid, options);
         }
 
@@ -61,8 +74,13 @@ internal sealed class ClaimConflicts(Authorizer auth, Attempts attempts, WritePi
     private async ValueTask<long?> FindCompactionAsync(Command command, CallOptions options)
     {
         await reads.Values.Scheduler.SwitchToAsync(WorkKind.Read);
-        using var view = reads.Open(Privilege.Root, options.Caller).TryGet(out var opened, out _) ? opened : null;
-        return view is null ? null : command switch
+        if (!reads.Open(Privilege.Root, options.Caller).TryGet(out var opened, out _))
+        {
+            return null;
+        }
+
+        using var view = opened;
+        return command switch
         {
             PurgeCommand purge => FloorApplier.FindPurgeFloor(
                 new KeySpan(purge.Key, purge.RangeEnd), view.Reader, view.Root.Floors, view.Revision),
@@ -87,9 +105,14 @@ internal sealed class ClaimConflicts(Authorizer auth, Attempts attempts, WritePi
     private async ValueTask<bool> WaitForChangeAsync(ClaimTable claims, CallOptions options)
     {
         var local = options with { Level = ReadLevel.Stale, Unsent = null };
-        while (await attempts.PauseAsync(options)
-            && (await reads.OpenAsync(Privilege.AnyUser, local)).TryGet(out var view, out _))
+        while (await attempts.PauseAsync(options))
         {
+            var opened = await reads.OpenAsync(Privilege.AnyUser, local);
+            if (!opened.TryGet(out var view, out _))
+            {
+                return false;
+            }
+
             using (view)
             {
                 if (view.Claims != claims)

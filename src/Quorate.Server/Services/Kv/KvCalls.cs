@@ -101,8 +101,12 @@ internal sealed class KvCalls(
     /// </summary>
     public async ValueTask<Outcome<KvHashFound>> HashAsync(long revision, CallOptions options)
     {
-        var failure = await attempts.WaitUntilServingAsync(options);
-        if (failure is not null || !reads.Open(Privilege.Root, options.Caller).TryGet(out var view, out failure))
+        if (await attempts.WaitUntilServingAsync(options) is { } unavailable)
+        {
+            return unavailable;
+        }
+
+        if (!reads.Open(Privilege.Root, options.Caller).TryGet(out var view, out var failure))
         {
             return failure;
         }
@@ -114,15 +118,22 @@ internal sealed class KvCalls(
                 return Failures.Of(error, revision, view.CompactRevision, view.Revision)!;
             }
 
-            for (var hasMore = true; hasMore;)
+            var hasMore = true;
+            while (hasMore)
             {
                 options.CallerGone.ThrowIfCancellationRequested();
-                var stepped = reads.StopError
-                    ?? await Values.ScanAsync(() => scan.Step(HashStepBytes), options.CallerGone);
-                if (!stepped.TryGet(out hasMore, out failure))
+                if (reads.StopError is { } stopped)
                 {
-                    return failure;
+                    return stopped;
                 }
+
+                var step = await Values.ScanAsync(() => scan.Step(HashStepBytes), options.CallerGone);
+                if (step.Rejected is { } unreadable)
+                {
+                    return unreadable;
+                }
+
+                hasMore = step.Value;
             }
 
             return new KvHashFound(scan.Result, view.Revision);

@@ -22,7 +22,10 @@ internal sealed class RangeReading
 
     private RangeReading(in ReadContext context, in RangeQuery query)
     {
-        (_pipeline, _options, At, IsOver) = (context.Pipeline, context.Options, context.At, query.CountOnly);
+        _pipeline = context.Pipeline;
+        _options = context.Options;
+        At = context.At;
+        IsOver = query.CountOnly;
         _rest = query with
         {
             Revision = query.Revision > 0 ? query.Revision : At.Revision.Value,
@@ -75,6 +78,7 @@ internal sealed class RangeReading
             await _pipeline.Values.Scheduler.SwitchToAsync(WorkKind.Read);
         }
 
+        // Without a pinned view, each piece opens and disposes its own, which checks the caller's permissions again.
         var view = _pinned;
         var error = _pipeline.StopError;
         if (error is not null
@@ -177,9 +181,8 @@ internal sealed class RangeReading
             try
             {
                 context.Options.CallerGone.ThrowIfCancellationRequested();
-                var counted = query is { NoCount: true, CountOnly: false }
-                    ? null
-                    : view.Range(query with { CountOnly = true });
+                var needsCount = query.CountOnly || !query.NoCount;
+                var counted = needsCount ? view.Range(query with { CountOnly = true }) : null;
                 if (counted is not null && Failures.Of(counted, query.Revision, view.OldestFor(query)) is { } error)
                 {
                     return new(error);
@@ -188,6 +191,7 @@ internal sealed class RangeReading
                 var reading = new RangeReading(context, Cut(view, query)) { Count = counted?.Count };
                 if (isPinned)
                 {
+                    // The reading now owns the view, so the finally block must not dispose it.
                     reading._pinned = view;
                     view = null;
                 }

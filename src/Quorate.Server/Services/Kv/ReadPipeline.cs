@@ -44,7 +44,9 @@ internal sealed class ReadPipeline(
 
         // The read may have to wait for this member to catch up, or in the queue of expensive reads. No view stays open
         // during a wait. Opening a new view afterwards is safe, because it is at least as fresh.
-        for (bool hasCaughtUp = false, hasTurn = false; error is null;)
+        var hasCaughtUp = false;
+        var hasTurn = false;
+        while (error is null)
         {
             var age = TRead.ReportsAge ? ReadPoint.AgeOf(member, options.Level) : null;
             if (!Open(read.Needed, options.Caller).TryGet(out var view, out error))
@@ -90,6 +92,7 @@ internal sealed class ReadPipeline(
             return new(Confirmed);
         }
 
+        // A stalled member would wait for the read index in vain.
         if (member.CheckStall() is not null)
         {
             return new(Skipped);
@@ -167,11 +170,16 @@ internal sealed class ReadPipeline(
     private static bool CloseIfQueued<TRead, T>(TRead read, ReadView view, ref CallOptions options)
         where TRead : struct, IRead<T>
     {
+        // This starts as true so that the view is also disposed if the estimate throws.
         var isQueued = true;
         try
         {
             var cost = read.EstimateCost(view, options);
-            options = cost == ReadCost.Expensive ? options with { IsExpensive = true } : options;
+            if (cost == ReadCost.Expensive)
+            {
+                options = options with { IsExpensive = true };
+            }
+
             isQueued = options.IsExpensive || (cost == ReadCost.Large && options.Unsent is { AreMany: true });
             return isQueued;
         }

@@ -121,8 +121,14 @@ internal sealed class StoreQuota(IHostedMember member, TenantSpace tenants, long
     {
         if (options.WriteId is { } id)
         {
-            return WriteIds.HeadOf(id) is { } head
-                && view.Root.Tables.WriteSlots.Find(new(head.Session, 0, 0, 0, default))?.Sequence >= head.Request;
+            if (WriteIds.HeadOf(id) is not { } head)
+            {
+                return false;
+            }
+
+            // Slots are looked up by their id alone, so the other fields are placeholders.
+            var slot = view.Root.Tables.WriteSlots.Find(new(head.Session, 0, 0, 0, default));
+            return slot?.Sequence >= head.Request;
         }
 
         return !options.RequestId.IsEmpty
@@ -146,11 +152,13 @@ internal sealed class StoreQuota(IHostedMember member, TenantSpace tenants, long
             return new(error is null ? WriteFit.Waits : WriteFit.OverLimit, error);
         }
 
+        // A write costs more than its request if it copies stored values, as a put with ignore_value does.
         var copiedBytes = cost - requestCost;
         var fit = CheckQuota(cost, view.Root, space);
-        if (fit == WriteFit.Fits && copiedBytes > 0 && !TryReserve(copiedBytes, QuotaBytes - requestCost))
+        if (fit == WriteFit.Fits && copiedBytes > 0)
         {
-            fit = WriteFit.Waits;
+            var isReserved = TryReserve(copiedBytes, QuotaBytes - requestCost);
+            fit = isReserved ? WriteFit.Fits : WriteFit.Waits;
         }
 
         if (fit != WriteFit.Fits)

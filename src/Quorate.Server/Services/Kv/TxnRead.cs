@@ -76,9 +76,15 @@ internal readonly struct TxnRead(TxnCommand txn) : IRead<ApplyResult>
             && ValueReads.IsCold(view, new(compare.Key, compare.RangeEnd), options));
         var planned = await context.Values.RunAsync(
             isCold, (view, txn), static Outcome<ApplyResult> (of) => of.view.Plan(of.txn), options);
-        if (!planned.TryGet(out var result, out var error) || result.Pending is not { } pending)
+        if (!planned.TryGet(out var result, out var error))
         {
-            return error ?? Failures.Of(result)!;
+            return error;
+        }
+
+        // Only a plan that failed has no pending reads.
+        if (result.Pending is not { } pending)
+        {
+            return Failures.Of(result)!;
         }
 
         pending.Attach(view);

@@ -60,12 +60,24 @@ internal sealed class ValueReads(WorkScheduler scheduler, TimeProvider time, ILo
 
         var rejection = memory.Reject(wasApplied);
         var budget = memory.Account.Budget.Limit;
-        if (bytes > memory.MaxBytes && TryClaimLog(ref _sizeLoggedAt))
+        var couldFitLater = bytes <= memory.MaxBytes;
+        if (couldFitLater)
+        {
+            return rejection;
+        }
+
+        if (TryClaimLog(ref _sizeLoggedAt))
         {
             logger.ResponseTooLarge(options.Caller.ToString(), budget);
         }
 
-        return bytes <= memory.MaxBytes || wasApplied ? rejection : rejection with
+        // The advice to read in pages does not apply to a write that has taken effect.
+        if (wasApplied)
+        {
+            return rejection;
+        }
+
+        return rejection with
         {
             Message = $"the response is too large for the memory budget of this member ({budget} bytes, "
                 + "--memory-budget-bytes) or for one message; read it in pages with a limit, or use RangeStream",

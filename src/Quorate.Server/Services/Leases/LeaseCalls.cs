@@ -71,7 +71,8 @@ internal sealed class LeaseCalls(IHostedMember member, KvCalls kv, UserLimits li
     /// </summary>
     public async ValueTask<Outcome<LeaseLook>> LookAsync(long id, bool withKeys, CallOptions options)
     {
-        if (!(await kv.ViewAsync(Privilege.AnyUser, options)).TryGet(out var view, out var rejected))
+        var opened = await kv.ViewAsync(Privilege.AnyUser, options);
+        if (!opened.TryGet(out var view, out var rejected))
         {
             return rejected.Reason == AdminReasons.NotApplied
                 ? rejected with { Cause = TimeoutCause.NotApplied }
@@ -97,7 +98,8 @@ internal sealed class LeaseCalls(IHostedMember member, KvCalls kv, UserLimits li
     /// <summary>All leases, in the order in which they expire.</summary>
     public async ValueTask<Outcome<(IReadOnlyList<LeaseFound> Leases, Revision At)>> ListAsync(CallOptions options)
     {
-        if (!(await kv.ViewAsync(Privilege.AnyUser, options)).TryGet(out var view, out var rejected))
+        var opened = await kv.ViewAsync(Privilege.AnyUser, options);
+        if (!opened.TryGet(out var view, out var rejected))
         {
             return rejected;
         }
@@ -106,7 +108,8 @@ internal sealed class LeaseCalls(IHostedMember member, KvCalls kv, UserLimits li
         Revision at;
         using (view)
         {
-            (leases, at) = (view.Leases.Leases, view.Revision);
+            leases = view.Leases.Leases;
+            at = view.Revision;
             if (leases.Count > CheapLeasesMax && options.IsFromNetwork)
             {
                 await kv.Values.Scheduler.SwitchToAsync(WorkKind.Read);

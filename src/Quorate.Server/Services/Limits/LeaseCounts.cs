@@ -14,15 +14,19 @@ internal sealed class LeaseCounts(Func<LeaseTable?> readTable, TimeProvider time
     /// <summary>The most leases that can be checked against the lease table cheaply enough for an I/O thread.</summary>
     public const int CheapLeasesMax = 256;
 
+    /// <summary>The id to pass to <see cref="End"/> if the lease was definitely not granted.</summary>
+    public const long NotGranted = 0;
+
     // The minimum pause between two searches for a user's expired or revoked leases, per lease that the user has.
     // Scaling the pause this way keeps the searches to a few percent of a CPU core.
-    private static readonly TimeSpan RestPerLease = TimeSpan.FromMicroseconds(5);
+    private static readonly TimeSpan PausePerLease = TimeSpan.FromMicroseconds(5);
 
     private readonly Lock _gate = new();
     private readonly long _startedAt = time.GetTimestamp();
     private readonly Dictionary<string, Owner> _owners = [];
     private readonly Dictionary<long, Grant> _grants = [];
     private int _fullSweepAt = CheapLeasesMax;
+    private bool _isFullSweepPending;
 
     private TimeSpan Now => time.GetElapsedTime(_startedAt);
 
@@ -46,10 +50,20 @@ internal sealed class LeaseCounts(Func<LeaseTable?> readTable, TimeProvider time
     {
         lock (_gate)
         {
-            var owner = _owners.GetValueOrDefault(name) ?? (_owners[name] = new Owner(name));
-            var fits = max == 0 || owner.Count < max;
-            owner.Pending += fits ? 1 : 0;
-            return fits;
+            if (!_owners.TryGetValue(name, out var owner))
+            {
+                owner = new Owner(name);
+                _owners[name] = owner;
+            }
+
+            var isLimited = max != 0;
+            if (isLimited && owner.Count >= max)
+            {
+                return false;
+            }
+
+            owner.Pending++;
+            return true;
         }
     }
 
@@ -57,28 +71,35 @@ internal sealed class LeaseCounts(Func<LeaseTable?> readTable, TimeProvider time
     /// Records the outcome of a lease grant. Returns true if it is time to call <see cref="SweepAll"/>.
     /// </summary>
     /// <param name="name">The caller that requested the lease.</param>
-    /// <param name="id">The lease; 0 if it was definitely not granted.</param>
-    /// <param name="doubt">
+    /// <param name="id">The lease, or <see cref="NotGranted"/>.</param>
+    /// <param name="appearsWithin">
     /// For a grant with an unknown outcome, how long to wait for the lease to appear in the lease table. Meanwhile it
-    /// counts toward the caller's lease limit.
+    /// counts toward the caller's lease limit. Zero means that the grant is confirmed.
     /// </param>
-    public bool End(string name, long id, TimeSpan doubt = default)
+    public bool End(string name, long id, TimeSpan appearsWithin = default)
     {
         lock (_gate)
         {
             var owner = _owners[name];
-            if (id != 0 && (doubt == default || !_grants.ContainsKey(id)))
+
+            // An unconfirmed grant must not take over a recorded id: it may have failed because that lease exists.
+            var isConfirmed = appearsWithin == TimeSpan.Zero;
+            if (id != NotGranted && (isConfirmed || !_grants.ContainsKey(id)))
             {
                 Forget(id);
-                _grants[id] = new Grant(owner, Now + doubt);
+                _grants[id] = new Grant(owner, Now + appearsWithin);
                 owner.Ids.Add(id);
             }
 
             owner.Pending--;
             RemoveIfEmpty(owner);
-            var isDue = _grants.Count >= _fullSweepAt;
-            _fullSweepAt = isDue ? int.MaxValue : _fullSweepAt;
-            return isDue;
+            if (_isFullSweepPending || _grants.Count < _fullSweepAt)
+            {
+                return false;
+            }
+
+            _isFullSweepPending = true;
+            return true;
         }
     }
 
@@ -91,10 +112,10 @@ internal sealed class LeaseCounts(Func<LeaseTable?> readTable, TimeProvider time
         long[] ids = [];
         lock (_gate)
         {
-            if (_owners.TryGetValue(name, out var owner) && Now >= owner.RestsUntil)
+            if (_owners.TryGetValue(name, out var owner) && Now >= owner.NextSweepAt)
             {
                 ids = [.. owner.Ids];
-                owner.RestsUntil = ids.Length > CheapLeasesMax ? Now + (RestPerLease * ids.Length) : default;
+                owner.NextSweepAt = ids.Length > CheapLeasesMax ? Now + (PausePerLease * ids.Length) : TimeSpan.Zero;
             }
         }
 
@@ -117,6 +138,7 @@ internal sealed class LeaseCounts(Func<LeaseTable?> readTable, TimeProvider time
         lock (_gate)
         {
             _fullSweepAt = (2 * _grants.Count) + CheapLeasesMax;
+            _isFullSweepPending = false;
         }
     }
 
@@ -169,7 +191,7 @@ internal sealed class LeaseCounts(Func<LeaseTable?> readTable, TimeProvider time
 
         public int Pending { get; set; }
 
-        public TimeSpan RestsUntil { get; set; }
+        public TimeSpan NextSweepAt { get; set; }
 
         public int Count => Ids.Count + Pending;
     }

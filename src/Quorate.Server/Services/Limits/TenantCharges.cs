@@ -89,16 +89,18 @@ internal ref struct TenantCharges(SpaceBudget budget, ReadView view, bool isUser
             return;
         }
 
-        var at = IndexOf(account);
+        var storageAt = IndexOf(account);
+        var memoryAt = storageAt + 1;
         Total += stored;
-        _bytes[at] += stored;
-        _bytes[at + 1] += inMemory;
-        if (Account is not { } largest || _bytes[at] > _bytes[IndexOf(largest)])
+        _bytes[storageAt] += stored;
+        _bytes[memoryAt] += inMemory;
+        if (Account is not { } largest || _bytes[storageAt] > _bytes[IndexOf(largest)])
         {
             Account = account;
         }
 
-        Exceeded ??= Check(budget.Storage, account, _bytes[at]) ?? Check(budget.Memory, account, _bytes[at + 1]);
+        Exceeded ??= Check(budget.Storage, account, _bytes[storageAt])
+            ?? Check(budget.Memory, account, _bytes[memoryAt]);
     }
 
     private readonly SpaceRequest? Check(SpaceShares shares, int account, long charge) =>

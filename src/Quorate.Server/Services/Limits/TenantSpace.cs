@@ -53,6 +53,7 @@ internal sealed class TenantSpace(UserRules users, LimitRejections rejections, L
         {
             if (charges.Account is not { } account)
             {
+                // The write adds nothing that a policy limits.
                 return true;
             }
 
@@ -85,13 +86,18 @@ internal sealed class TenantSpace(UserRules users, LimitRejections rejections, L
     /// <summary>Ends a reservation. If its write may still be applied, it ends a little later.</summary>
     public void Release(TenantReservation reserved, bool isInDoubt = false)
     {
-        if (reserved.Bytes > 0 && isInDoubt)
+        if (reserved.Bytes <= 0)
+        {
+            return;
+        }
+
+        if (isInDoubt)
         {
             _ = ReleaseLaterAsync(reserved);
         }
-        else if (reserved.Bytes > 0)
+        else
         {
-            Interlocked.Add(ref _inFlight[reserved.Account + 1], -reserved.Bytes);
+            Interlocked.Add(ref InFlightOf(reserved.Account), -reserved.Bytes);
             Interlocked.Add(ref _allInFlight, -reserved.Bytes);
         }
     }
@@ -118,11 +124,16 @@ internal sealed class TenantSpace(UserRules users, LimitRejections rejections, L
         _ => options.Deadline.Elapsed < BriefWait,
     };
 
+    // Account numbers start at SpaceShares.Unlimited, which is -1.
+    private ref long InFlightOf(int account) => ref _inFlight[account + 1];
+
+    // Counts a write as in flight, unless too many bytes already are.
     private bool TryEnter(TenantReservation write, SpaceBudget budget, out TenantReservation reserved)
     {
-        var own = Interlocked.Add(ref _inFlight[write.Account + 1], write.Bytes);
+        var own = Interlocked.Add(ref InFlightOf(write.Account), write.Bytes);
         var all = Interlocked.Add(ref _allInFlight, write.Bytes);
-        var fits = own == write.Bytes
+        var isOnlyWriteOfAccount = own == write.Bytes;
+        var fits = isOnlyWriteOfAccount
             || (all <= budget.Storage.Capacity / WindowShare && own <= budget.Storage.FreeBytesOf(write.Account));
         if (!fits)
         {

@@ -26,7 +26,7 @@ internal sealed class UserLimits(
     UserRules rules, LimitRejections rejections, ReadPipeline reads, MemoryBudget memory, TimeProvider time)
 {
     // A lease grant with an unknown outcome may still be applied later. This is the longest delay that we expect.
-    private static readonly TimeSpan GrantDoubt = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan UnknownGrantWait = TimeSpan.FromSeconds(10);
 
     private readonly WatcherCounts _watchers = new();
     private readonly LeaseCounts _leases = new(() => ReadLeases(reads), time);
@@ -76,23 +76,25 @@ internal sealed class UserLimits(
     {
         var name = UserRules.NameOf(options.Caller);
         var limit = rules.Find(options.Caller);
-        if (!_leases.TryBegin(name, limit?.Policy.MaxLeases ?? 0)
-            && await BeginAtLimitAsync(name, limit!, options) is { } error)
+        var hasBegun = _leases.TryBegin(name, limit?.Policy.MaxLeases ?? 0);
+        if (!hasBegun && await BeginAtLimitAsync(name, limit!, options) is { } error)
         {
             return error;
         }
 
-        Effect? failed = Effect.Unknown;
+        // This stays Unknown if the write throws, and becomes null if it succeeds.
+        Effect? failureEffect = Effect.Unknown;
         try
         {
             var outcome = await kv.WriteAsync(grant, options);
-            failed = outcome.Rejected?.Effect;
+            failureEffect = outcome.Rejected?.Effect;
             return outcome;
         }
         finally
         {
-            var possibleLease = failed == Effect.NotDone ? 0 : grant.Id;
-            var needsSweep = _leases.End(name, possibleLease, failed is null ? default : GrantDoubt);
+            var possibleLease = failureEffect == Effect.NotDone ? LeaseCounts.NotGranted : grant.Id;
+            var appearsWithin = failureEffect is null ? TimeSpan.Zero : UnknownGrantWait;
+            var needsSweep = _leases.End(name, possibleLease, appearsWithin);
             if (needsSweep)
             {
                 reads.Values.Scheduler.Queue(WorkKind.Read, _leases.SweepAll);

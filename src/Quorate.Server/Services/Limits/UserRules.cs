@@ -88,6 +88,7 @@ internal sealed class UserRules(IHostedMember member, TimeProvider time)
             var next = new Lookup(ReadTable(), [], []);
             foreach (var policy in next.Table.Users)
             {
+                // An unchanged policy keeps its throttles, so that a rebuild does not reset its user's rate.
                 var limit = _lookup.ByName.GetValueOrDefault(policy.User) is { } old && old.Policy == policy
                     ? old
                     : new UserLimit(policy, new Throttle(time), new Throttle(time));
@@ -100,7 +101,8 @@ internal sealed class UserRules(IHostedMember member, TimeProvider time)
                 }
             }
 
-            return _lookup = next;
+            _lookup = next;
+            return next;
         }
     }
 

@@ -49,7 +49,8 @@ internal sealed class HolderCalls(
         }
 
         var options = newCall();
-        if (!(await queue.EnqueueAsync(name, lease, value, options)).TryGet(out var ticket, out var fault))
+        var enqueued = await queue.EnqueueAsync(name, lease, value, options);
+        if (!enqueued.TryGet(out var ticket, out var fault))
         {
             return fault;
         }
@@ -57,9 +58,10 @@ internal sealed class HolderCalls(
         var isHeld = false;
         try
         {
-            if (!(await WaitForTurnAsync(ticket, isUnattended ? lease : 0, newCall)).TryGet(out var at, out fault))
+            var turn = await WaitForTurnAsync(ticket, unattended: isUnattended ? lease : 0, newCall);
+            if (!turn.TryGet(out var at, out var waitFailure))
             {
-                return fault;
+                return waitFailure;
             }
 
             isHeld = true;
@@ -94,7 +96,8 @@ internal sealed class HolderCalls(
         }
 
         var query = new RangeQuery(key) { KeysOnly = true };
-        if (!(await kv.ViewAsync(Privilege.Read(query), options)).TryGet(out var view, out var error))
+        var opened = await kv.ViewAsync(Privilege.Read(query), options);
+        if (!opened.TryGet(out var view, out var error))
         {
             return error;
         }
@@ -102,6 +105,7 @@ internal sealed class HolderCalls(
         long created;
         using (view)
         {
+            // In a compare, a missing key has the create revision 0.
             created = view.Range(query).Kvs is [var found] ? found.CreateRevision.Value : 0;
         }
 
@@ -134,7 +138,8 @@ internal sealed class HolderCalls(
     public async ValueTask<Outcome<(KeyValue Kv, Revision At)>> FindHolderAsync(
         ReadOnlyMemory<byte> name, CallOptions options)
     {
-        if (!(await kv.ViewAsync(ToRead(name), options)).TryGet(out var view, out var rejected))
+        var opened = await kv.ViewAsync(ToRead(name), options);
+        if (!opened.TryGet(out var view, out var rejected))
         {
             return rejected;
         }
@@ -182,9 +187,14 @@ internal sealed class HolderCalls(
                 yield return found;
             }
 
-            if (!found.TryGet(out var holder, out _) || !watches.Read(
-                new WatchQuery(holder.Kv.Key, default) { From = holder.At.Value + 1 }, options.Caller, options.Memory)
-                .TryGet(out var values, out _))
+            if (!found.TryGet(out var holder, out _))
+            {
+                yield break;
+            }
+
+            // Follow this leader's value until its key is deleted, and then look for the next leader.
+            var laterChanges = new WatchQuery(holder.Kv.Key, default) { From = holder.At.Value + 1 };
+            if (!watches.Read(laterChanges, options.Caller, options.Memory).TryGet(out var values, out _))
             {
                 yield break;
             }
@@ -222,7 +232,8 @@ internal sealed class HolderCalls(
             }
 
             var options = newCall();
-            if (!(await kv.ViewAsync(ToRead(ticket.Name), options)).TryGet(out var view, out var rejected))
+            var opened = await kv.ViewAsync(ToRead(ticket.Name), options);
+            if (!opened.TryGet(out var view, out var rejected))
             {
                 return rejected;
             }
@@ -245,10 +256,11 @@ internal sealed class HolderCalls(
                 return at;
             }
 
+            // Check again when the predecessor leaves the queue, or when the caller's own key is deleted.
             var ahead = WatchDelete(older.Key, at, options);
             var own = WatchDelete(ticket.Key, at, options);
-            using var first = ahead.Rejected is null ? ahead.Value : null;
-            using var second = own.Rejected is null ? own.Value : null;
+            using var aheadToDispose = ahead.Rejected is null ? ahead.Value : null;
+            using var ownToDispose = own.Rejected is null ? own.Value : null;
             if ((ahead.Rejected ?? own.Rejected) is { } unavailable)
             {
                 return unavailable;

@@ -40,13 +40,15 @@ internal sealed class LockQueue(
 
             if (result.Txn!.Responses[0] is not RangeOperationResult { Range.Kvs: [var existing] })
             {
+                // The key did not exist, so this write created it.
                 return new LockTicket(name, key, result.Revision.Value, result.Revision.Value);
             }
 
             var created = existing.CreateRevision.Value;
-            if (Volatile.Read(ref SlotOf(created)) == created
-                && (value is not { } wanted || existing.Value.Span.SequenceEqual(wanted.Span)))
+            var isAlreadyGranted = Volatile.Read(ref SlotOf(created)) == created;
+            if (isAlreadyGranted && (value is not { } wanted || existing.Value.Span.SequenceEqual(wanted.Span)))
             {
+                // An earlier call holds the lock with this key and value, so there is nothing to write.
                 return new LockTicket(name, key, created, Written: 0);
             }
 
@@ -54,14 +56,15 @@ internal sealed class LockQueue(
             // lock key, and the write below would take the key away from that retry.
             options.CallerGone.ThrowIfCancellationRequested();
             var rewritten = await kv.WriteAsync(LockTicket.TakeOver(key, created, value, lease), options);
-            if (!rewritten.TryGet(out result, out error))
+            if (!rewritten.TryGet(out var takeover, out var takeoverFailure))
             {
-                return error;
+                return takeoverFailure;
             }
 
-            if (result.Txn!.Succeeded)
+            // The takeover fails if the key was deleted meanwhile. The loop then joins the queue again.
+            if (takeover.Txn!.Succeeded)
             {
-                return new LockTicket(name, key, created, result.Revision.Value);
+                return new LockTicket(name, key, created, takeover.Revision.Value);
             }
         }
     }
@@ -85,8 +88,9 @@ internal sealed class LockQueue(
         {
             var options = new CallOptions(Deadline.After(time, timeout), Caller.Node) { Wait = timeout };
             var error = (await kv.WriteAsync(ticket.Abandon(), options)).Rejected;
-            if (error is not ({ Retryable: true, Code: not FailureCode.Unconfigured } or { Code: FailureCode.Timeout })
-                || stopping.IsCancellationRequested)
+            var shouldRetry =
+                error is { Retryable: true, Code: not FailureCode.Unconfigured } or { Code: FailureCode.Timeout };
+            if (!shouldRetry || stopping.IsCancellationRequested)
             {
                 return;
             }

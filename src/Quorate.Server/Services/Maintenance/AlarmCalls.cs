@@ -8,7 +8,8 @@ internal sealed class AlarmCalls(KvCalls kv)
     /// <summary>Lists the active alarms.</summary>
     public async ValueTask<Outcome<Alarm[]>> ListAsync(CallOptions options)
     {
-        if (!(await kv.ViewAsync(Privilege.AnyUser, options)).TryGet(out var view, out var rejected))
+        var opened = await kv.ViewAsync(Privilege.AnyUser, options);
+        if (!opened.TryGet(out var view, out var rejected))
         {
             return rejected;
         }

@@ -48,6 +48,8 @@ internal sealed partial class BackupCatalog(
     public void Refresh(MemberStatus status, DateTimeOffset now, CancellationToken cancellationToken)
     {
         var files = destination.List(cancellationToken);
+
+        // Forget the unverified and damaged files that are gone, and update the sizes of the unverified ones.
         var unverified = files.Where(file => _unverified.ContainsKey(file.Name)).ToList();
         _unverified.Clear();
         unverified.ForEach(file => _unverified[file.Name] = file.Bytes);
@@ -83,6 +85,8 @@ internal sealed partial class BackupCatalog(
             expectedBytes = Math.Max(expectedBytes, piece.Bytes.Length + piece.Remaining);
             return piece;
         });
+
+        // If the save throws, the file may exist all the same. Refresh then finds its size.
         _unverified[file] = 0;
         var saved = Accept(name, destination.Save(
             file,
@@ -142,10 +146,12 @@ internal sealed partial class BackupCatalog(
     private void Copy(
         IEnumerable<(byte[] Bytes, long Remaining)> pieces, Stream target, CancellationToken cancellationToken)
     {
+        // Start at the threshold, so that the first check comes before the first write.
         var unmeasured = MeasureEveryBytes;
         foreach (var (bytes, remaining) in pieces)
         {
-            if (space is not null && (unmeasured += bytes.Length) >= MeasureEveryBytes)
+            unmeasured += bytes.Length;
+            if (space is not null && unmeasured >= MeasureEveryBytes)
             {
                 // The final size of a gzip backup is unknown. For such a backup, require only enough space to keep
                 // writing until free space is next measured.

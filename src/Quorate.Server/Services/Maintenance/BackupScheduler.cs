@@ -50,7 +50,8 @@ internal sealed partial class BackupScheduler(
         get
         {
             var calledAt = Volatile.Read(ref _calledAt);
-            var waited = calledAt == 0 ? TimeSpan.Zero : time.GetElapsedTime(calledAt);
+            var isCallRunning = calledAt != 0;
+            var waited = isCallRunning ? time.GetElapsedTime(calledAt) : TimeSpan.Zero;
             return waited > ResponseTimeMax
                 ? $"{Destination.PathOf("")} has not responded for {waited.TotalSeconds:F0} s"
                 : _error;
@@ -99,7 +100,10 @@ internal sealed partial class BackupScheduler(
             {
                 // Report the error only if it came from a backup attempt. The rest of this loop runs on every tick, so
                 // its errors would flood the log. They are left for the next backup attempt to report.
-                next = isAttempt && !stopping.IsCancellationRequested ? OnFailed(error) + Uptime : next;
+                if (isAttempt && !stopping.IsCancellationRequested)
+                {
+                    next = OnFailed(error) + Uptime;
+                }
             }
 
             wasStandby = isStandby;
@@ -157,7 +161,8 @@ internal sealed partial class BackupScheduler(
             Wait = PauseMax,
             CallerGone = stopping,
         };
-        if (!kv.ViewAsync(Privilege.Root, call).AsTask().GetAwaiter().GetResult().TryGet(out var view, out var failure))
+        var opened = kv.ViewAsync(Privilege.Root, call).AsTask().GetAwaiter().GetResult();
+        if (!opened.TryGet(out var view, out var failure))
         {
             throw new IOException(cluster.Explain(failure).Message);
         }

@@ -56,6 +56,7 @@ internal sealed class MaintenanceCalls(IHostedMember member, Authorizer auth, Kv
     /// </summary>
     public async ValueTask<Failure?> CheckDowngradeAsync(string version, CallOptions options)
     {
+        // Ignore a suffix such as "-rc1". Version.Revision is a fourth number, which etcd's versions do not have.
         if (!Version.TryParse(version.Split('-', '+')[0], out var target) || target.Revision >= 0)
         {
             return Reject(NotAVersion, $"the version must have the form {DowngradeTarget.ToString(2)}");
@@ -87,8 +88,13 @@ internal sealed class MaintenanceCalls(IHostedMember member, Authorizer auth, Kv
             return Reject(NoClusterVersion, "this node is not part of a running cluster yet");
         }
 
-        var rejected = await auth.AuthorizeAsync(options.Caller, Access.Admin, options.CallerGone);
-        if (rejected is not null || !(await kv.ViewAsync(Privilege.Root, options)).TryGet(out var view, out rejected))
+        if (await auth.AuthorizeAsync(options.Caller, Access.Admin, options.CallerGone) is { } denial)
+        {
+            return denial;
+        }
+
+        var opened = await kv.ViewAsync(Privilege.Root, options);
+        if (!opened.TryGet(out var view, out var rejected))
         {
             return rejected;
         }

@@ -43,10 +43,13 @@ internal sealed class OpenBackup(ReadView view, IHostedMember member, ValueReads
         {
             if (member.Raft.Commit != commit)
             {
-                (commit, committedAt) = (member.Raft.Commit, Stopwatch.GetTimestamp());
+                commit = member.Raft.Commit;
+                committedAt = Stopwatch.GetTimestamp();
             }
 
-            var isBusy = committedAt != 0 && Stopwatch.GetElapsedTime(committedAt) < IdleAfter;
+            // While the cluster commits writes, pause in proportion to the time spent reading. Short pauses add up.
+            var hasSeenCommit = committedAt != 0;
+            var isBusy = hasSeenCommit && Stopwatch.GetElapsedTime(committedAt) < IdleAfter;
             rest = isBusy ? rest + (RestFactor * Stopwatch.GetElapsedTime(began)) : TimeSpan.Zero;
             if (rest >= RestMin)
             {
@@ -78,7 +81,10 @@ internal sealed class OpenBackup(ReadView view, IHostedMember member, ValueReads
             using var versions = new VersionCursor(view, segment.FirstRevision, isScan: true);
             while (versions.MoveNext() && versions.Row <= segment.LastRow)
             {
-                start = versions.SupersededAt is { } end && end > start && !CanRead(versions) ? end : start;
+                if (versions.SupersededAt is { } end && end > start && !CanRead(versions))
+                {
+                    start = end;
+                }
             }
         }
 

@@ -45,14 +45,22 @@ internal readonly record struct CallScope(Operation Operation, long StartedAt)
         ServiceLayer services, Credentials credentials, long bytes, DateTime? deadline, CancellationToken callerGone)
     {
         var (caller, denial) = await services.Authorizer.AdmitAsync(credentials, Operation.Access, callerGone);
-        if (!services.Limits.HasRate(caller) || (denial is null && Operation.Effect == OperationEffect.Mixed))
+        if (!services.Limits.HasRate(caller))
         {
             return (caller, denial);
         }
 
+        // AdmitTransactionAsync applies the rate limit later, once the request's body is known.
+        if (denial is null && Operation.Effect == OperationEffect.Mixed)
+        {
+            return (caller, null);
+        }
+
+        // A denied request counts too. It is only delayed, so that its caller still gets the denial.
         var over = denial is null ? Operation.OverRate : OverRate.Delay;
         var timeLeft = deadline - services.Time.GetUtcNow().UtcDateTime;
-        return (caller, await services.Limits.AdmitAsync(caller, over, bytes, timeLeft) ?? denial);
+        var rateError = await services.Limits.AdmitAsync(caller, over, bytes, timeLeft);
+        return (caller, rateError ?? denial);
     }
 
     /// <summary>
@@ -86,16 +94,16 @@ internal readonly record struct CallScope(Operation Operation, long StartedAt)
     {
         // A password check that the client abandoned, or that was dropped from the queue, counts as a failed login.
         var isLogin = Operation.Auditing == Auditing.FailedLogins;
-        var isUnchecked = result is CallResult.Abandoned or CallResult.Overloaded
-            && (isLogin || caller is not { Error: null });
+        var wasDropped = result is CallResult.Abandoned or CallResult.Overloaded;
+        var mayBeFailedLogin = wasDropped && (isLogin || caller is null or { Error: not null });
         var isRecorded = result == CallResult.Denied || Operation.Auditing == Auditing.AllCalls;
-        if (log is null || !(isRecorded || isUnchecked))
+        if (log is null || !(isRecorded || mayBeFailedLogin))
         {
             return;
         }
 
         var entry = describe(call);
-        var isFailedLogin = isUnchecked && (isLogin || entry.Credentials.Basic is not null);
+        var isFailedLogin = mayBeFailedLogin && (isLogin || entry.Credentials.Basic is not null);
         if (isRecorded || isFailedLogin)
         {
             log.Record(entry with

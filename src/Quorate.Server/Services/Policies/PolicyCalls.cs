@@ -38,7 +38,8 @@ internal sealed class PolicyCalls(IHostedMember member, KvCalls kv, UserLimits l
     /// <summary>Lists policies. An ordinary user sees its own, and those of the prefixes that it may read.</summary>
     public async ValueTask<Outcome<PolicyList>> ListAsync(CallOptions options)
     {
-        if (!(await kv.ViewAsync(Privilege.AnyUser, options)).TryGet(out var view, out var failure))
+        var opened = await kv.ViewAsync(Privilege.AnyUser, options);
+        if (!opened.TryGet(out var view, out var failure))
         {
             return failure;
         }

@@ -32,7 +32,8 @@ internal sealed class EndCalls(
         var isSecured = auth.Table.IsEnabled;
         var nodes = new OtherNodes(outgoing, isSecured ? options.Caller.Credentials : null);
         var targets = isSecured
-            ? FindTargets(plan: null, status).Where(target => plan?.All.Any(node => node.Name == target.Name) != false)
+            ? FindTargets(plan: null, status)
+                .Where(target => plan is null || plan.All.Any(node => node.Name == target.Name))
             : FindTargets(plan, status);
         var why = $"during a cluster shutdown started by {options.Caller}";
         return await Task.WhenAll(targets.Select(target => EndAsync(nodes, status, target, why)));

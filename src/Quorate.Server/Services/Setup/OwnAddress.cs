@@ -27,8 +27,17 @@ internal static class OwnAddress
     }
 
     // A node with a wildcard listener and no configured advertised URL is reachable at any local address.
-    private static bool IsOwnPortHere(IReadOnlyList<string> own, string url) =>
-        ListenUrl.Parse(url, out var asked) is null && !asked.IsUnix && asked.IsHere()
-        && own.Any(one => ListenUrl.Parse(one, out var ours) is null
-            && (ours.Scheme, ours.Port) == (asked.Scheme, asked.Port));
+    private static bool IsOwnPortHere(IReadOnlyList<string> own, string url)
+    {
+        var parseError = ListenUrl.Parse(url, out var asked);
+        if (parseError is not null || asked.IsUnix || !asked.IsHere())
+        {
+            return false;
+        }
+
+        return own.Any(HasSameSchemeAndPort);
+
+        bool HasSameSchemeAndPort(string ownUrl) =>
+            ListenUrl.Parse(ownUrl, out var ours) is null && (ours.Scheme, ours.Port) == (asked.Scheme, asked.Port);
+    }
 }

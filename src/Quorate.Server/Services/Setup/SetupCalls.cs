@@ -51,9 +51,12 @@ internal sealed class SetupCalls(
                 + $"request to the intended leader");
         }
 
-        var stranger = IsFree(status.NodeState)
-            ? null
-            : status.Members.FirstOrDefault(info => !plan.All.Any(node => node.Name == info.Name));
+        if (IsFree(status.NodeState))
+        {
+            return null;
+        }
+
+        var stranger = status.Members.FirstOrDefault(info => !plan.All.Any(node => node.Name == info.Name));
         return stranger is null
             ? null
             : new Failure(
@@ -122,7 +125,7 @@ internal sealed class SetupCalls(
     private async ValueTask<SetupOutcome> BeginAsync(SetupPlan plan, UInt128[] directories, CallOptions options)
     {
         var results = new List<SetupResult>();
-        var isBegun = false;
+        var mayHaveChanged = false;
         if (IsFree(member.Status.NodeState))
         {
             var begun = await member.BecomeClusterOfOneAsync(plan.Leader.Name, [plan.Leader.PeerUrl]);
@@ -131,22 +134,26 @@ internal sealed class SetupCalls(
                 return new SetupOutcome(rejected, [], IsBegun: true);
             }
 
-            isBegun = true;
+            mayHaveChanged = true;
         }
 
-        Failure? first = null;
+        Failure? firstFailure = null;
         foreach (var (node, directory) in plan.Others.Zip(directories))
         {
             var change = new MemberChange.Add(node.Name, [node.PeerUrl], StaysLearner: false) { Directory = directory };
             var rejected = Failures.Of(await member.ChangeAsync(change, force: false, options.Deadline.Left));
             results.Add(new SetupResult(node, rejected?.Message));
-            first ??= rejected;
-            isBegun |= rejected is null or { Effect: Effect.Unknown };
+            firstFailure ??= rejected;
+            mayHaveChanged |= rejected is null or { Effect: Effect.Unknown };
         }
 
-        first ??= await LeadAsync(plan, options);
-        first = isBegun && first is not null ? first with { IsPartlyDone = true } : first;
-        return new SetupOutcome(first, results, IsBegun: true);
+        firstFailure ??= await LeadAsync(plan, options);
+        if (firstFailure is not null && mayHaveChanged)
+        {
+            firstFailure = firstFailure with { IsPartlyDone = true };
+        }
+
+        return new SetupOutcome(firstFailure, results, IsBegun: true);
     }
 
     // Waits until all nodes are voters and this one is the leader.

@@ -35,6 +35,8 @@ internal sealed class HeavyHitters<TKey>
     private int FindOrEvict(in TKey key)
     {
         var hash = HashCode.Combine(key.GetHashCode());
+
+        // The hash selects a set of SetSize adjacent slots. A key is stored only in its own set.
         var first = hash & (Capacity - SetSize);
         var hashes = _hashes.AsSpan(first, SetSize);
         var weights = _weights.AsSpan(first, SetSize);
@@ -49,14 +51,17 @@ internal sealed class HeavyHitters<TKey>
 
             if (weights[i] < least)
             {
-                (lightest, least) = (first + i, weights[i]);
+                lightest = first + i;
+                least = weights[i];
             }
         }
 
         // The new key inherits the evicted key's weight. Otherwise it would be the lightest, and the next new key would
         // evict it.
         ref var entry = ref _entries[lightest];
-        (_hashes[lightest], entry.Key, entry.Load) = (hash, key, default);
+        _hashes[lightest] = hash;
+        entry.Key = key;
+        entry.Load = default;
         return lightest;
     }
 }

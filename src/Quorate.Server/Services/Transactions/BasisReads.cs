@@ -111,6 +111,7 @@ internal sealed class BasisReads(IHostedMember member, KvCalls kv, Attempts atte
         }
     }
 
+    // Runs `committed` once the basis is applied. Until then it tries `ahead`, which reads from the unapplied log.
     private async ValueTask<Outcome<T>> AtBasisAsync<T>(
         Basis basis, Privilege needed, Func<ReadView, ValueTask<Outcome<T>>> committed,
         Func<ReadView, ValueTask<T?>>? ahead, CallOptions options)
@@ -119,17 +120,22 @@ internal sealed class BasisReads(IHostedMember member, KvCalls kv, Attempts atte
         var local = options with { Level = ReadLevel.Stale };
         do
         {
+            // A basis without a tail (index 0) is committed, so this member only has to reach its revision.
             var least = tail.Index == 0 ? basis.Revision : Revision.None;
-            if (!(await ViewFromAsync(least, needed, local)).TryGet(out var view, out var rejected))
+            var opened = await ViewFromAsync(least, needed, local);
+            if (!opened.TryGet(out var view, out var rejected))
             {
                 return rejected;
             }
 
             using (view)
             {
-                if (view.Applied.Index >= tail.Index || view.Applied.Term > tail.Term)
+                // Once apply reaches the tail's index or a later term, the tail is either committed or lost for good.
+                var isDecided = view.Applied.Index >= tail.Index || view.Applied.Term > tail.Term;
+                if (isDecided)
                 {
-                    if (tail.Index != 0 && !await IsCommittedAsync(tail, view.Applied, options))
+                    var isCommitted = tail.Index == 0 || await IsCommittedAsync(tail, view.Applied, options);
+                    if (!isCommitted)
                     {
                         return TransactionFailures.BasisLost;
                     }
@@ -150,10 +156,21 @@ internal sealed class BasisReads(IHostedMember member, KvCalls kv, Attempts atte
 
     // If the last applied entry has the same term and at least the same index, the given entry is committed (Raft 5.3).
     // If the terms differ, check that the log still contains the entry.
-    private async ValueTask<bool> IsCommittedAsync(AppliedId entry, AppliedId applied, CallOptions options) =>
-        applied.Index >= entry.Index
-        && (applied.Term == entry.Term
-            || (await ReadTailAsync(entry.Index - 1, entry.Index, options) is [var kept] && kept.Id == entry));
+    private async ValueTask<bool> IsCommittedAsync(AppliedId entry, AppliedId applied, CallOptions options)
+    {
+        if (applied.Index < entry.Index)
+        {
+            return false;
+        }
+
+        if (applied.Term == entry.Term)
+        {
+            return true;
+        }
+
+        var entries = await ReadTailAsync(entry.Index - 1, entry.Index, options);
+        return entries is [var kept] && kept.Id == entry;
+    }
 
     private Task<CommittedEntry[]?> ReadTailAsync(ulong after, ulong upTo, CallOptions options) =>
         member.ReadTailAsync(new LogIndex(after), new LogIndex(upTo)).WaitAsync(options.CallerGone);

@@ -47,10 +47,14 @@ internal sealed class TransactionCalls(
     public async ValueTask<Outcome<(Basis Basis, IsolationLevel Level)>> BeginAsync(
         IsolationLevel level, Revision least, long ageMsMax, CallOptions options)
     {
-        if (!Enum.IsDefined(level) || ageMsMax < 0)
+        if (ageMsMax < 0)
         {
-            return Failure.Invalid(ageMsMax < 0 ? "the maximum age must not be "
-                + "negative" : $"unknown isolation level {level}");
+            return Failure.Invalid("the maximum age must not be negative");
+        }
+
+        if (!Enum.IsDefined(level))
+        {
+            return Failure.Invalid($"unknown isolation level {level}");
         }
 
         if (level == IsolationLevel.BoundedStaleness && ageMsMax > 0 && !kv.Freshness.IsWithin(ageMsMax, time))
@@ -59,7 +63,8 @@ internal sealed class TransactionCalls(
         }
 
         options = options with { Level = level == IsolationLevel.Linearizable ? ReadLevel.Default : ReadLevel.Stale };
-        if (!(await Reads.ViewFromAsync(least, Privilege.AnyUser, options)).TryGet(out var view, out var rejected))
+        var opened = await Reads.ViewFromAsync(least, Privilege.AnyUser, options);
+        if (!opened.TryGet(out var view, out var rejected))
         {
             return rejected;
         }
@@ -73,6 +78,7 @@ internal sealed class TransactionCalls(
                     return (ahead, level);
                 }
 
+                // The end of the log cannot be read, so fall back to the applied state.
                 return (new Basis(view.Revision), IsolationLevel.EventualCommitted);
             }
 
@@ -162,7 +168,8 @@ internal sealed class TransactionCalls(
 
     private async ValueTask<Outcome<Revision>> ClaimAsync(ClaimCommand claim, CallOptions options)
     {
-        if (!(await kv.WriteAsync(claim, options)).TryGet(out var granted, out var rejected))
+        var written = await kv.WriteAsync(claim, options);
+        if (!written.TryGet(out var granted, out var rejected))
         {
             return rejected;
         }

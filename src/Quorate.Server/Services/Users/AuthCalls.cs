@@ -117,10 +117,15 @@ internal sealed class AuthCalls(
         var hashed = password.Length + encodedHash.Length == 0
             ? Array.Empty<byte>()
             : await HashAsync(name, password, encodedHash, options);
-        if (!hashed.TryGet(out var hash, out var failure)
-            || !(await ReadAsync(Privilege.Root, options)).TryGet(out var table, out failure))
+        if (!hashed.TryGet(out var hash, out var hashFailure))
         {
-            return failure;
+            return hashFailure;
+        }
+
+        var read = await ReadAsync(Privilege.Root, options);
+        if (!read.TryGet(out var table, out var readFailure))
+        {
+            return readFailure;
         }
 
         // Reject a password for a certificate-only user before proposing the change. The state machine would silently
@@ -138,7 +143,8 @@ internal sealed class AuthCalls(
     {
         // Run as the node itself, so that only the password counts and any token or certificate is ignored.
         var asNode = options with { Caller = Caller.Node };
-        if (!(await ReadAsync(Privilege.Root, asNode)).TryGet(out var table, out var failure))
+        var read = await ReadAsync(Privilege.Root, asNode);
+        if (!read.TryGet(out var table, out var failure))
         {
             return failure;
         }
@@ -155,10 +161,12 @@ internal sealed class AuthCalls(
         }
 
         var source = options.Caller.Credentials.Address;
-        failure = await passwords.CheckAsync(source, name, password, user?.PasswordHash ?? default, options.CallerGone);
-        if (failure is not null)
+
+        // An unknown user is checked against an empty hash, and gets the same error as a wrong password.
+        var hash = user?.PasswordHash ?? default;
+        if (await passwords.CheckAsync(source, name, password, hash, options.CallerGone) is { } denial)
         {
-            return failure;
+            return denial;
         }
 
         if (jwt is null)
@@ -246,7 +254,8 @@ internal sealed class AuthCalls(
 
     private async ValueTask<Outcome<AuthTable>> ReadAsync(Privilege needed, CallOptions options)
     {
-        if (!(await kv.ViewAsync(needed, options)).TryGet(out var view, out var failure))
+        var opened = await kv.ViewAsync(needed, options);
+        if (!opened.TryGet(out var view, out var failure))
         {
             return failure;
         }

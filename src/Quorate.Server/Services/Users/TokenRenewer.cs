@@ -35,7 +35,8 @@ internal sealed class TokenRenewer : IDisposable
     /// <summary>Proposes the renewals that are due. One that fails is still due the next time.</summary>
     public async Task RenewAsync()
     {
-        if (Interlocked.Exchange(ref _isRunning, 1) == 1)
+        var wasRunning = Interlocked.Exchange(ref _isRunning, 1) == 1;
+        if (wasRunning)
         {
             return;
         }
@@ -48,7 +49,8 @@ internal sealed class TokenRenewer : IDisposable
             foreach (var uses in due.Chunk(UsesPerEntry))
             {
                 var command = CommandCodec.ToBytes(new AuthCommand.RenewTokens(uses));
-                if (!(await _member.ProposeDeferredAsync(command, ProposalTimeout)).IsDone)
+                var outcome = await _member.ProposeDeferredAsync(command, ProposalTimeout);
+                if (!outcome.IsDone)
                 {
                     break;
                 }

@@ -66,13 +66,13 @@ internal sealed class WatchCalls : IDisposable
             return error;
         }
 
-        if (Open(caller).TryGet(out var session, out error))
+        if (!Open(caller).TryGet(out var session, out var openFailure))
         {
-            return new WatchReader(session, query, Stopping, memory) { Slot = slot };
+            slot.Dispose();
+            return openFailure;
         }
 
-        slot.Dispose();
-        return error;
+        return new WatchReader(session, query, Stopping, memory) { Slot = slot };
     }
 
     /// <summary>

@@ -71,11 +71,14 @@ internal sealed class WatchMemory(MemoryReservation response, Action resume) : I
             // until the whole budget is unused.
             var required = Math.Min(bytes, _account.Budget.DataLimit / 2);
             var prepaid = Math.Min(_setAside, required);
-            if (!_isDisposed && (prepaid == required || _account.TryAdd(MemoryUse.Data, required - prepaid, prepaid)))
+            var missing = required - prepaid;
+            var isCharged = !_isDisposed && (missing == 0 || _account.TryAdd(MemoryUse.Data, missing, prepaid));
+            if (isCharged)
             {
+                // The bytes beyond the required part are charged even if they exceed the budget.
                 _account.Add(MemoryUse.Data, bytes - required);
-                _setAside = _setAside - prepaid;
-                _queued = _queued + bytes;
+                _setAside -= prepaid;
+                _queued += bytes;
                 return true;
             }
 

@@ -119,7 +119,13 @@ internal sealed class WatchReader : IWatchConsumer, IDisposable
         }
 
         var size = SizeOf(changes);
-        if (_space.IsFull() || _memory?.TryQueue(size * _memory.Weight) == false)
+        if (_space.IsFull())
+        {
+            return false;
+        }
+
+        var hasMemory = _memory is null || _memory.TryQueue(size * _memory.Weight);
+        if (!hasMemory)
         {
             return false;
         }

@@ -197,6 +197,10 @@ internal sealed class WritePipeline(
     }
 
     // Returns the error that ends the write, or null if its admission continues.
+    //
+    // Nothing limits how often admission asks for the Serving and LatestPermissions waits. They end only because each
+    // uses the same predicate as its check: ServingGate.CheckServing, and Authorizer.Check of Privilege.Run. If a wait
+    // passed a write that its check does not, ContinueAdmissionAsync would loop forever.
     private ValueTask<Failure?> WaitAsync(WaitReason reason, in AdmissionState write)
     {
         var options = write.Options;
@@ -272,9 +276,15 @@ internal sealed class WritePipeline(
     {
         await attempts.WaitForLeaderAsync(options);
         var began = options.Deadline.Elapsed;
-        while (!_hasGivenUpOnLevel && options.Deadline.Left > LevelWaitMax && member.IsAboutToStamp
-            && await attempts.PauseAsync(options))
+        while (!_hasGivenUpOnLevel && options.Deadline.Left > LevelWaitMax && member.IsAboutToStamp)
         {
+            var mayContinue = await attempts.PauseAsync(options);
+            if (!mayContinue)
+            {
+                break;
+            }
+
+            // Once one write has waited this long in vain, later writes skip the wait.
             _hasGivenUpOnLevel |= options.Deadline.Elapsed - began > LevelWaitMax;
         }
 
