@@ -12,7 +12,7 @@ public sealed class DashboardRoutesTests
     [Theory]
     [InlineData("/ui/", "text/html; charset=utf-8")]
     [InlineData("/ui/lib/dom.js", "text/javascript; charset=utf-8")]
-    [InlineData("/ui/styles/tokens.css", "text/css; charset=utf-8")]
+    [InlineData("/ui/lib/styles/tokens.css", "text/css; charset=utf-8")]
     [InlineData("/ui/logo.svg", "image/svg+xml")]
     public async Task Static_file_has_a_content_type_a_strict_security_policy_and_an_etag(string path, string type)
     {
@@ -20,7 +20,7 @@ public sealed class DashboardRoutesTests
 
         var file = await api.GetAsync(path);
         api.Client.DefaultRequestHeaders.Add("If-None-Match", file.Header("ETag"));
-        var (again, other) = (await api.GetAsync(path), await api.GetAsync("/ui/app.js"));
+        var (again, other) = (await api.GetAsync(path), await api.GetAsync("/ui/dashboard/app.js"));
 
         Assert.Equal((HttpStatusCode.OK, type), (file.Status, file.Header("Content-Type")));
         Assert.StartsWith("default-src 'none';", file.Header("Content-Security-Policy"));

@@ -49,7 +49,7 @@ internal sealed class OddRoutes(OddValues values)
         {
             "members" => Uri.EscapeDataString(values.MemberName()),
             "readyz" or "livez" => values.Pick("data_corruption", "serializable_read", "linearizable_read", Key()),
-            "ui" => values.Pick("", "app.js", "lib/dom.js", Key()),
+            "ui" => values.Pick("", "dashboard/app.js", "lib/dom.js", Key()),
             _ => Key(),
         };
         var query = string.Join('&', parameters.Select(name => $"{name}={ValueOf(name, route)}"));

@@ -398,7 +398,7 @@ test('a review shows what is easy to miss, and what an import leaves behind', as
   const cases = JSON.parse(await readFile(new URL('value-reviews.json', import.meta.url), 'utf8'));
   expect(await page.evaluate(async (all) => {
     const [{ reviewValue }, { fromText }] = await Promise.all(
-      ['value-review', 'bytes'].map((name) => import(`/ui/views/keys/${name}.js`)));
+      ['value-review', 'bytes'].map((name) => import(`/ui/dashboard/views/keys/${name}.js`)));
     return all.map(([before, after]) => reviewValue(fromText(before), fromText(after)));
   }, cases)).toEqual(cases.map((one) => one[2]?.replace('the ', '') ?? null));
 });

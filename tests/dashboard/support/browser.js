@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
-const sources = fileURLToPath(new URL('../../../src/Quorate.Server/Api/Dashboard/ui/', import.meta.url));
+const sources = fileURLToPath(new URL('../../../src/web/', import.meta.url));
 
 function findChromium() {
   const found = process.env.CHROMIUM ?? process.env.PATH.split(delimiter)

@@ -5,7 +5,7 @@ using Microsoft.AspNetCore.Http;
 
 namespace Quorate.Server.Api.Dashboard;
 
-/// <summary>Serves the dashboard's static files, which are embedded in this assembly.</summary>
+/// <summary>Serves the static files from src/web, which are embedded in this assembly.</summary>
 internal static class DashboardFiles
 {
     private const string ResourcePrefix = "ui/";

@@ -1,0 +1,78 @@
+import { currentCluster } from '../../../lib/cluster.js';
+import { command, notice, sentence } from '../../../lib/components.js';
+import { h } from '../../../lib/dom.js';
+import { formatBytes, plural, shellQuote } from '../../../lib/format.js';
+
+/** @typedef {import('../../../lib/cluster.js').Cluster} Cluster */
+
+/**
+ * The cluster's alarms and this node's warnings, each with its cause and what to do.
+ * @param {Cluster} cluster
+ */
+export function alarmNotices(cluster) {
+  const { alarms, members, self } = cluster;
+  const noSpace = alarms.find(({ alarm }) => alarm === 'NOSPACE');
+  return [
+    noSpace && noSpaceNotice(cluster, noSpace.memberId),
+    alarms.filter(({ alarm }) => alarm === 'CORRUPT').map((alarm) => corruptNotice(cluster, alarm.memberId)),
+    members.map(({ label, stall, status }) => [
+      stall && !status?.noSpace && !status?.diskStalled
+        && notice('warn', `${label} is stalled`, h('p', {}, `It ${stall.description}.`)),
+      status?.noSpace && notice('warn', `The disk of ${label} is full`,
+        h('p', {}, 'Free up space in its data directory. The member then catches up by itself.')),
+      status?.diskStalled && notice('warn', `The disk of ${label} is stalled`,
+        h('p', {}, 'Check that disk. Until it responds, the member sends its clients to the others.')),
+      status?.damaged && notice('warn', `${label} has found ${plural(status.damaged.files, 'damaged file')}`,
+        h('p', {}, `Check its disk. The latest was ${status.damaged.latest}.`)),
+    ]),
+    self.filesMissing && notice('danger', `The files of ${self.me.id} are gone`,
+      h('p', {}, sentence(self.trouble ?? ''))),
+    self.warnings.map((warning) => notice('warn', `Warning from ${self.me.id}`, h('p', {}, sentence(warning)))),
+  ];
+}
+
+/**
+ * @param {Cluster} cluster
+ * @param {string} memberId
+ */
+function noSpaceNotice({ members, self }, memberId) {
+  const { stateBytes, quotaBytes } = members.find((member) => member.id === memberId)?.status ?? self;
+  const usage = `The store holds ${formatBytes(stateBytes)}`
+    + (quotaBytes ? ` of its ${formatBytes(quotaBytes)} quota.` : ' and has no quota.');
+  const cause = quotaBytes && stateBytes > 0.9 * quotaBytes
+    ? `${usage} Delete the keys that you do not need, then discard the history and disarm the alarm:`
+    : `A put would have exceeded the quota, the disks are nearly full, or a member is nearly out of memory. ${usage} `
+      + 'An alarm for disk space or memory clears itself once there is enough. Otherwise, discard the history and '
+      + 'disarm the alarm:';
+  return notice('danger', 'NOSPACE alarm: puts are rejected', h('p', {}, cause),
+    command(`${quorate()} compact`), command(`${quorate()} alarm disarm`));
+}
+
+/**
+ * @param {Cluster} cluster
+ * @param {string} memberId
+ */
+function corruptNotice({ members }, memberId) {
+  const member = members.find(({ id }) => id === memberId);
+  if (member) {
+    return notice('danger', `CORRUPT alarm: the data of ${member.label} differs from the majority's`,
+      h('p', {}, 'The member reloads its data from the leader, which clears the alarm. Check its memory and disk. If '
+        + 'the alarm stays, reset its data directory and replace it:'),
+      command(`${quorate()} member replace ${shellQuote(member.label)} --peer-urls ${shellQuote(member.peerUrls[0])}`),
+      h('p', {}, 'If the alarm was raised by hand, disarm it instead:'),
+      command(`${quorate()} alarm disarm`));
+  }
+
+  return notice('danger', 'CORRUPT alarm: all writes are rejected',
+    h('p', {}, 'No majority agrees on the data, or the alarm was raised by hand. Start any stopped members so that '
+      + 'the faulty one is outvoted, or replace it. Then run:'),
+    command(`${quorate()} alarm disarm`));
+}
+
+/** The command with the flags that it needs to reach this node. */
+function quorate() {
+  const cluster = currentCluster();
+  const url = cluster?.members.find(({ isSelf }) => isSelf)?.clientUrls[0] ?? location.origin;
+  const endpoints = /^http:\/\/(localhost|127\.0\.0\.1):2379$/.test(url) ? '' : ` --endpoints ${shellQuote(url)}`;
+  return `quorate${endpoints}${cluster?.user ? ` --user ${shellQuote(cluster.user)}` : ''}`;
+}

@@ -1,0 +1,32 @@
+import { notice, sentence, stat } from '../../../lib/components.js';
+import { h } from '../../../lib/dom.js';
+import { formatBytes, formatDuration, formatNumber } from '../../../lib/format.js';
+
+/** @typedef {import('../../../lib/cluster.js').Cluster} Cluster */
+
+/**
+ * The newest good backup that any member knows of, if any member schedules backups.
+ * @param {Cluster} cluster
+ */
+export function backupFigure({ members }) {
+  const schedules = members.flatMap(({ status }) => status?.backup ?? []);
+  const [latest] = schedules.flatMap((backup) => backup.latest ?? []).sort((a, b) => a.ageSeconds - b.ageSeconds);
+  return schedules.length > 0 && (latest
+    ? stat('Last backup', `${formatDuration(latest.ageSeconds)} ago`,
+      `${formatBytes(latest.bytes)} at revision ${formatNumber(latest.revision)}`)
+    : stat('Last backup', 'None', schedules[0].destination));
+}
+
+/**
+ * The backup problems of the other members. This node's own are among its warnings.
+ * @param {Cluster} cluster
+ */
+export function backupNotices({ members }) {
+  return members.filter(({ isSelf }) => !isSelf).map(({ label, status }) => {
+    const backup = status?.backup;
+    return backup?.error
+      ? notice('warn', `Scheduled backups are failing on ${label}`, h('p', {}, sentence(backup.error)))
+      : backup?.overdue && notice('warn', `Scheduled backups are overdue on ${label}`,
+        h('p', {}, `There is no recent backup in ${backup.destination}.`));
+  });
+}
