@@ -42,23 +42,25 @@ internal sealed class ClientRequests(Scenario scenario, Action<LabEvent> report)
         {
             case ScenarioEvent.WriteAsked(var id):
                 var value = $"{(char)('A' + (_writes.Count % 26))}{(_writes.Count < 26 ? "" : _writes.Count / 26)}";
-                _writes[id] = Begin(member, $"Write x={value} at {member.Id}", value, level: null);
+                _writes[id] = Begin(member, $"Write x={value} at {member.Id}", value, read: null);
                 report(new(
                     "client", $"A client writes x={value} at {member.Id}.",
                     "Only a leader appends writes; a follower forwards them. The client waits for the commit.",
                     "Propose", "forwarding"));
                 break;
-            case ScenarioEvent.ReadAsked(var id, var level):
-                _reads[id] = Begin(member, $"Read at {member.Id} ({level})", value: null, level);
+            case ScenarioEvent.ReadAsked read:
+                _reads[read.Id] = Begin(member, $"Read at {member.Id} ({read.Level})", value: null, read);
                 report(new(
-                    "client", $"A client reads x at {member.Id} with level={level}.", WhyOf(level), MethodOf(level),
+                    "client", $"A client reads x at {member.Id} with level={read.Level}.", WhyOf(read), MethodOf(read),
                     "read-index"));
                 break;
             case ScenarioEvent.WriteRejected(var id):
                 Fail(_writes[id], "The write reached no leader that could accept it. The client can safely retry.");
                 break;
             case ScenarioEvent.ReadAnswered({ Refused: not null } answer):
-                Fail(_reads[answer.Id], "The node could not get a leader's confirmation, so it returns no value.");
+                Fail(_reads[answer.Id], member.IsConfigured
+                    ? "The node could not get a leader's confirmation, so it returns no value."
+                    : "The node is not a member of a cluster yet.");
                 break;
             case ScenarioEvent.ReadAnswered(var answer):
                 _reads[answer.Id].Index = answer.Index;
@@ -91,7 +93,7 @@ internal sealed class ClientRequests(Scenario scenario, Action<LabEvent> report)
                     "The node crashed, or the request timed out. Such a write may still be committed later.",
                     null, "forwarding"));
             }
-            else if (request.Level is not null && request.Index <= core.AppliedIndex)
+            else if (request.Read is not null && request.Index <= core.AppliedIndex)
             {
                 Respond(request, WriteAt(core, core.AppliedIndex));
             }
@@ -100,26 +102,26 @@ internal sealed class ClientRequests(Scenario scenario, Action<LabEvent> report)
         _waiting.RemoveAll(request => !request.IsWaiting);
     }
 
-    private static string? MethodOf(string? level) => level switch
+    private static string? MethodOf(ScenarioEvent.ReadAsked? read) => read switch
     {
         null => "Propose",
-        "consistent" => "ReadIndex",
+        { IsLinearizable: true } => "ReadIndex",
         _ => null,
     };
 
-    private static string WhyOf(string level) => level switch
+    private static string WhyOf(ScenarioEvent.ReadAsked read) => read switch
     {
-        "stale" => "Any node responds from its own state, without asking another.",
-        "default" => "In raftdb, a node responds from its own state if it believes that it is the leader.",
-        _ => "The node responds only after a majority has confirmed who the leader is.",
+        { IsLinearizable: true } => "The node responds only after a majority has confirmed who the leader is.",
+        { Level: "stale" } => "Any node responds from its own state, without asking another.",
+        _ => "In raftdb, a node responds from its own state if it believes that it is the leader.",
     };
 
-    private Request Begin(SimulatedMember member, string text, string? value, string? level)
+    private Request Begin(SimulatedMember member, string text, string? value, ScenarioEvent.ReadAsked? read)
     {
         var core = member.Running;
-        var request = new Request(member, core, scenario.Now, value, level, _newestAcknowledged)
+        var request = new Request(member, core, scenario.Now, value, read, _newestAcknowledged)
         {
-            View = new(text, "waiting", "waiting"),
+            View = new($"{member.Id}", text, "waiting", "waiting"),
         };
         _all.Add(request);
         _waiting.Add(request);
@@ -163,14 +165,14 @@ internal sealed class ClientRequests(Scenario scenario, Action<LabEvent> report)
             missed is null
                 ? "No newer write had been acknowledged when the read began."
                 : $"A client had already been told that x={missed.Value} succeeded.",
-            MethodOf(read.Level), "read-index"));
+            MethodOf(read.Read), "read-index"));
     }
 
     private void Fail(Request request, string why) => End(request, "failed", "failed", new(
         "fault",
         $"{request.Member.Id} tells the client that {(request.Value is null ? "the read" : $"x={request.Value}")} "
         + "failed.",
-        why, MethodOf(request.Level), request.Level is null ? "forwarding" : "read-index"));
+        why, MethodOf(request.Read), request.Read is null ? "forwarding" : "read-index"));
 
     private void End(Request request, string status, string outcome, LabEvent explanation)
     {
@@ -183,7 +185,8 @@ internal sealed class ClientRequests(Scenario scenario, Action<LabEvent> report)
 
     /// <summary>A write, which has a value, or a read, which has a level.</summary>
     private sealed record Request(
-        SimulatedMember Member, RaftCore Core, int AskedAt, string? Value, string? Level, Request? NewestAcknowledged)
+        SimulatedMember Member, RaftCore Core, int AskedAt, string? Value, ScenarioEvent.ReadAsked? Read,
+        Request? NewestAcknowledged)
     {
         public required RequestView View { get; set; }
 

@@ -28,8 +28,11 @@ internal static class CommandEvents
                 "Tick", "stalls"),
             "timeout" => new(
                 "election", $"The election timer runs out early on {Nodes()}.",
-                "Clocks can run fast. That may cause an election, but it cannot break safety.", "TickElection",
-                "elections"),
+                scenario.Version == 1
+                    ? "Clocks can run fast. That may cause an election, but it cannot break safety."
+                    : "This skips the wait. Followers that have lost their leader skip ahead too, and are ready to "
+                        + "vote. Those that still hear a leader ignore the campaign.",
+                "TickElection", "elections"),
             "disk" => Disk(Nodes(), words[1]),
             "snapshot" => new(
                 "log", Sentence("takes a snapshot", "take snapshots"),

@@ -12,6 +12,7 @@ namespace Quorate.Cli.Learn;
 internal sealed class LabNarrator(Scenario scenario, ClientRequests clients)
 {
     private readonly Dictionary<RaftCore, RaftNarrator> _narrators = [];
+    private readonly HashSet<(RaftCore Follower, Term Term)> _explainedLosses = [];
 
     /// <summary>Joins names, as in <c>n1, n2 and n3</c>.</summary>
     public static string List(IEnumerable<string> names) => names.ToArray() switch
@@ -19,6 +20,10 @@ internal sealed class LabNarrator(Scenario scenario, ClientRequests clients)
         [_, _, ..] all => $"{string.Join(", ", all[..^1])} and {all[^1]}",
         var one => string.Concat(one),
     };
+
+    /// <summary>Whether a core that reports a commit or a transfer has just stepped down as a removed leader.</summary>
+    public static bool HasRemovedItself(RaftCore core) =>
+        core.Leader == NodeId.None && !core.Config.Config.Contains(core.Self);
 
     public static LabEvent Explain(SafetyViolation violation) => new(
         "violation", $"Safety is broken: {violation.Evidence}",
@@ -38,6 +43,14 @@ internal sealed class LabNarrator(Scenario scenario, ClientRequests clients)
         }
 
         var core = member.Running;
+        switch (fact)
+        {
+            case RaftFact.AppendRefused or RaftFact.MessageRejected when HasLostEntries(core.Self, core.Leader):
+                return _explainedLosses.Add((core, core.Term)) ? ExplainLoss(core) : null;
+            case RaftFact.ProbeStarted probe when HasLostEntries(probe.Peer, core.Self):
+                return null;
+        }
+
         _narrators.TryAdd(core, new RaftNarrator($"{member.Id}"));
         var live = _narrators[core].Explain(fact, core.Config.Config, id => $"{id}");
         if (fact is RaftFact.LogTruncated && scenario.Violations.Count > 0)
@@ -45,11 +58,29 @@ internal sealed class LabNarrator(Scenario scenario, ClientRequests clients)
             live = live! with { Why = "The leader's log takes precedence. With safety broken, this can lose writes." };
         }
 
+        if (fact is RaftFact.ElectionLost { As: RaftRole.Candidate } && !scenario.HasRandomTimeouts)
+        {
+            live = live! with { Why = "A majority rejected it. With seed=0 all timeouts are equal, so ties repeat." };
+        }
+
         var (method, note) = SourceOf(fact, core);
         return (live ?? ExplainRoutine(fact, core)) is { } found
             ? new(found.Kind, found.Text, found.Why, method, note)
             : null;
     }
+
+    private static LabEvent ExplainLoss(RaftCore core) => new(
+        "fault", $"{core.Self} has lost entries that it acknowledged, so {core.Leader} cannot repair its log.",
+        "A leader never sends acknowledged entries again. A real cluster rejects such a member as rolled back, and it "
+        + "must rejoin as a new member. Here it stays behind until a new leader or a snapshot reaches it.",
+        "PeerWentBack", "went-back");
+
+    // Whether a follower's log ends before the last entry that it has acknowledged to the leader of its term.
+    private bool HasLostEntries(NodeId followerId, NodeId leaderId) =>
+        CoreOf(followerId) is { } follower && CoreOf(leaderId) is { } leader && follower.Term == leader.Term
+        && leader.Status().Followers.Any(peer => peer.Id == followerId && peer.Match > follower.LastIndex);
+
+    private RaftCore? CoreOf(NodeId id) => scenario.Members.FirstOrDefault(member => member.Id == id)?.Core;
 
     private TracedEvent? ExplainRoutine(RaftFact fact, RaftCore core) => fact switch
     {
@@ -65,6 +96,9 @@ internal sealed class LabNarrator(Scenario scenario, ClientRequests clients)
                 ? "The leader writes to its own disk while it sends to the followers."
                 : "Its log matches the leader's up to there. It acknowledges only after its fsync."),
         RaftFact.CommitAdvanced commit when core.Role is RoleState.Leader => ExplainCommit(commit, core),
+        RaftFact.CommitAdvanced commit when HasRemovedItself(core) => new(
+            "commit", $"{core.Self} commits {CoreText.OfEntries(commit.From.Next, commit.To)}.",
+            "A leader that removes itself keeps leading until a majority of the new voters has stored the change."),
         RaftFact.CommitAdvanced commit => new(
             "follower", $"{core.Self} learns that the log is committed up to entry {commit.To}.",
             "Only the leader counts copies. A follower waits to be told, and then applies the entries."),

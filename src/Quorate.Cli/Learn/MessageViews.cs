@@ -46,6 +46,21 @@ internal static class MessageViews
         _ => new("transfer", null, "Hand the leadership over to me."),
     };
 
+    /// <summary>The name in the Raft paper or thesis. They have none for the last three kinds.</summary>
+    public static string PaperNameOf(Message message) => message switch
+    {
+        Message.PreVoteRequest or Message.PreVoteResponse => "PreVote",
+        Message.VoteRequest or Message.VoteResponse => "RequestVote",
+        Message.AppendRequest or Message.AppendResponse => "AppendEntries",
+        Message.HeartbeatRequest or Message.HeartbeatResponse => "Heartbeat",
+        Message.SnapshotRequest or Message.SnapshotResponse => "InstallSnapshot",
+        Message.ReadIndexRequest or Message.ReadIndexResponse => "ReadIndex",
+        Message.TimeoutNow => "TimeoutNow",
+        Message.CommitNews => "Commit",
+        Message.ForwardedProposals or Message.ProposalsRefused => "Forward",
+        _ => "Transfer",
+    };
+
     private static string Name(EntryId id) => $"entry {id.Index} of term {id.Term}";
 
     private static string List(IReadOnlyList<EntryHeader> entries, ClientRequests clients) => entries.Count switch

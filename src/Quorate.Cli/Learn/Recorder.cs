@@ -25,19 +25,15 @@ internal sealed class Recorder
     private int _frameCount;
     private int _violations;
 
+    // The position in _events at which a leader took the next step of a membership change.
+    private (NodeId Leader, int At)? _nextStep;
+
     private Recorder(int from)
     {
         _from = from;
         _clients = new ClientRequests(_scenario, _events.Add);
         _narrator = new LabNarrator(_scenario, _clients);
-        _scenario.OnEvent = (member, happened) =>
-        {
-            _clients.OnEvent(member, happened);
-            if (_narrator.Explain(member, happened) is { } explained)
-            {
-                _events.Add(explained);
-            }
-        };
+        _scenario.OnEvent = OnEvent;
     }
 
     /// <summary>Records a scenario, without the frames before <paramref name="from"/>.</summary>
@@ -67,7 +63,34 @@ internal sealed class Recorder
         var scenario = recorder._scenario;
         return new Recording(
             commands, [.. recorder._frames], file.Lesson, [.. scenario.Members.Select(member => $"{member.Id}")],
-            2 * scenario.ElectionTicks, stopped);
+            2 * scenario.ElectionTicks, stopped, string.Join('\n', file.Lines));
+    }
+
+    private void OnEvent(SimulatedMember member, ScenarioEvent happened)
+    {
+        _clients.OnEvent(member, happened);
+        if (_narrator.Explain(member, happened) is not { } explained)
+        {
+            return;
+        }
+
+        // The core reports a commit at the end of its turn, after the step of a membership change that it allowed.
+        var at = _events.Count;
+        switch (happened)
+        {
+            case ScenarioEvent.Reported(RaftFact.ConfigInForce)
+                when member.Running is { Role: RoleState.Leader, Log.Configs: [.., { Config.IsJoint: true }, _] }:
+            case ScenarioEvent.Reported(RaftFact.TransferStarted) when LabNarrator.HasRemovedItself(member.Running):
+                _nextStep ??= (member.Id, at);
+                break;
+            case ScenarioEvent.Reported(RaftFact.CommitAdvanced)
+                when _nextStep is { } step && step.Leader == member.Id:
+                at = step.At;
+                _nextStep = null;
+                break;
+        }
+
+        _events.Insert(at, explained);
     }
 
     // Commands that start with "-" set the scene: a group of them gives one frame, without events.
@@ -108,6 +131,7 @@ internal sealed class Recorder
         }
 
         _events.Clear();
+        _nextStep = null;
     }
 
     private Frame Capture(int command, int? ticks) => new(
@@ -123,6 +147,7 @@ internal sealed class Recorder
     {
         Id = packet.Id,
         Type = packet.IsSnapshotData ? "Snapshot data" : packet.Message.GetType().Name,
+        Name = MessageViews.PaperNameOf(packet.Message),
         From = $"{packet.Message.From}",
         To = $"{packet.Message.To}",
         Term = packet.Message.Term.Value,
@@ -155,6 +180,7 @@ internal sealed class Recorder
                 : "non-member",
             IsPaused = member.IsPaused,
             Timer = status.TicksToElection,
+            Votes = status.Role is RaftRole.Candidate or RaftRole.PreCandidate ? status.VotesGranted : null,
             IsVoteUnsynced = hard != disk.DurableHardState,
             Commit = core.Commit.Value,
             Trimmed = core.Log.Before.Index.Value,

@@ -9,8 +9,9 @@ namespace Quorate.Cli.Learn;
 /// <param name="Nodes">All nodes, including the spare ones.</param>
 /// <param name="TimerMax">The longest election timeout.</param>
 /// <param name="Stopped">Why the recording ends before its last command, if it does.</param>
+/// <param name="Source">The commands and the lesson, as a scenario file without output.</param>
 internal sealed record Recording(
-    string[] Commands, Frame[] Frames, Lesson Lesson, string[] Nodes, int TimerMax, string? Stopped);
+    string[] Commands, Frame[] Frames, Lesson Lesson, string[] Nodes, int TimerMax, string? Stopped, string Source);
 
 /// <summary>The state after <c>Ticks</c> ticks of the command at index <c>Command</c>, or after all of it.</summary>
 internal sealed record Frame(
@@ -27,6 +28,9 @@ internal sealed record NodeView(string Name, string Role, ulong Term, string? Vo
 
     /// <summary>Whether its term and vote are not on its disk yet.</summary>
     public bool IsVoteUnsynced { get; init; }
+
+    /// <summary>The votes or pre-votes that it has received; null unless it is asking for them.</summary>
+    public int? Votes { get; init; }
 
     public ulong Commit { get; init; }
 
@@ -59,6 +63,9 @@ internal sealed record MessageView(string Kind, bool? Granted, string Text)
 
     public string Type { get; init; } = "";
 
+    /// <summary>What the Raft paper or thesis calls it. A response has the name of its request.</summary>
+    public string Name { get; init; } = "";
+
     public string From { get; init; } = "";
 
     public string To { get; init; } = "";
@@ -75,8 +82,8 @@ internal sealed record MessageView(string Kind, bool? Granted, string Text)
 /// <summary>An entry of the timeline, with the method of the core and the note in docs/raft that explain it.</summary>
 internal sealed record LabEvent(string Kind, string Text, string Why, string? Method, string Note);
 
-/// <summary>A client's request. Its status is waiting, done, stale, failed or unknown.</summary>
-internal sealed record RequestView(string Text, string Status, string Outcome);
+/// <summary>A client's request to a node. Its status is waiting, done, stale, failed or unknown.</summary>
+internal sealed record RequestView(string Node, string Text, string Status, string Outcome);
 
 /// <summary>A scenario that the page offers: its text if a server can run it, and otherwise its recording.</summary>
 internal sealed record CatalogEntry(string Id, string Title, bool IsLesson, string? Text, Recording? Recording = null);

@@ -7,7 +7,7 @@ namespace Quorate.Cli.Learn;
 /// <summary>The commands of a scenario file, and the lesson in its comments. The file is untrusted.</summary>
 internal sealed partial record ScenarioFile((int Line, string Text)[] Commands, Lesson Lesson, string[] Lines)
 {
-    /// <summary>The size limit. It leaves space for the recorded output of a long run.</summary>
+    /// <summary>The size limit. It leaves space for the recorded output of a long run. server.js has it too.</summary>
     public const int BytesMax = 4 * 1024 * 1024;
 
     private const int CommandsMax = 2000;
@@ -39,8 +39,12 @@ internal sealed partial record ScenarioFile((int Line, string Text)[] Commands, 
         var commands = new List<(int Line, string Text)>();
         var (fields, kept) = (new List<Field>(), new List<string>());
         var (lastFieldLine, lessonLines) = (-1, 0);
-        foreach (var (number, line) in GoldenFile.Read(text))
+
+        // The lab names the version in each run that it saves, so recorded output without one is from version 1.
+        var version = GoldenFile.Read(text).Any(line => line.Text == GoldenFile.Separator) ? 1 : Scenario.LatestVersion;
+        foreach (var (number, written) in GoldenFile.Read(text))
         {
+            var line = ClusterWithoutVersion().Replace(written, $"$0 version={version}");
             if (line.Length > ColumnsMax)
             {
                 throw new ScenarioException($"line {number} is longer than {ColumnsMax} characters");
@@ -121,6 +125,9 @@ internal sealed partial record ScenarioFile((int Line, string Text)[] Commands, 
 
     [GeneratedRegex(@"^#\s*(title|situation|question|right|wrong|explanation|summary):")]
     private static partial Regex FieldStart();
+
+    [GeneratedRegex(@"^-*\s*cluster(?![^\s#])(?![^#]*\sversion\b)")]
+    private static partial Regex ClusterWithoutVersion();
 
     private sealed record Field(string Name, string Text, int Line, int Commands);
 }

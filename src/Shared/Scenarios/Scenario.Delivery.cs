@@ -17,7 +17,7 @@ internal sealed partial class Scenario
     public Action OnTick { get; set; } = static () => { };
 
     /// <summary>Whether a message would be lost if it arrived now.</summary>
-    public bool IsLost(Message message) => Network.IsCut(message)
+    public bool IsLost(Message message) => Network.IsCut(message.From, message.To)
         || _members.ElementAtOrDefault((int)message.To.Value - 1) is not { IsUp: true, IsPaused: false };
 
     private static string TextOf(Packet packet) =>
@@ -37,7 +37,7 @@ internal sealed partial class Scenario
             foreach (var member in awake)
             {
                 Persist(member, member.Disk.Mode == DiskMode.Stalled ? 0 : member.Disk.PendingCount);
-                member.Do(core => core.Tick());
+                member.Tick();
                 Fetch(member);
             }
 

@@ -12,6 +12,9 @@ namespace Shared;
 /// </remarks>
 internal sealed partial class Scenario
 {
+    /// <summary>The newest <see cref="Version"/>.</summary>
+    public const int LatestVersion = 2;
+
     private const int MembersMax = 7;
     private const int NumberMax = 100_000;
 
@@ -48,6 +51,14 @@ internal sealed partial class Scenario
 
     /// <summary>The shortest election timeout.</summary>
     public int ElectionTicks { get; private set; }
+
+    /// <summary>
+    /// The version of the commands' rules. A command changes its effect only in a new version, so that saved runs
+    /// replay as they were recorded.
+    /// </summary>
+    public int Version { get; private set; }
+
+    public bool HasRandomTimeouts { get; private set; }
 
     public Action<SimulatedMember, ScenarioEvent> OnEvent { get; set; } = static (_, _) => { };
 
@@ -199,13 +210,15 @@ internal sealed partial class Scenario
     {
         var settings = Settings(
             words, "voters", "learners", "spare", "election", "heartbeat", "haste", "stagger", "seed", "append-bytes",
-            "unpersisted-bytes", "reads");
+            "unpersisted-bytes", "reads", "version");
+        Version = Setting("version", 1, 1, LatestVersion);
         var voters = Setting("voters", 3, 1, MembersMax);
         var members = voters + Setting("learners", 0, 0, MembersMax - voters);
         var all = members + Setting("spare", 0, 0, MembersMax - members);
         var ids = Enumerable.Range(1, all).Select(id => new NodeId((ulong)id)).ToArray();
         var config = new ClusterConfig(ids[..voters], learners: ids[voters..members]);
-        var seed = (ulong)Setting("seed", 0, 0, int.MaxValue);
+        var seed = (ulong)Setting("seed", Version == 1 ? 0 : 1, 0, int.MaxValue);
+        HasRandomTimeouts = seed != 0;
         ElectionTicks = Setting("election", 10, 2, 1000);
         _members = [.. ids.Select((id, at) => MakeMember(OptionsOf(id), at < members ? config : null, seed))];
 
@@ -313,39 +326,6 @@ internal sealed partial class Scenario
         }
     }
 
-    private void Tick(string who, int count)
-    {
-        for (var i = 0; i < count; i++)
-        {
-            ForEach(who, member => member.Do(core => core.Tick()));
-        }
-    }
-
-    // Runs only this member's clock, until its election timer fires.
-    private void TimeOut(SimulatedMember member)
-    {
-        var left = member.Running.Status().TicksToElection
-            ?? throw new ScenarioException($"{member.Id} has no election timer: it is the leader, or not a voter");
-        Tick($"{member.Id}", Math.Max(1, left));
-    }
-
-    // Elects the member and discards the output, for scenarios that need a leader but do not test elections.
-    private void Elect(SimulatedMember member, string settling)
-    {
-        if (member.Running.Role is RoleState.Follower)
-        {
-            TimeOut(member);
-        }
-
-        Settle(settling);
-        if (member.Running.Role is not RoleState.Leader)
-        {
-            throw new ScenarioException($"{member.Id} did not win the election");
-        }
-
-        _output.Clear();
-    }
-
     private void Propose(SimulatedMember member, int count)
     {
         Spend(StepsPerEntry * count);
@@ -406,19 +386,21 @@ internal sealed partial class Scenario
         }
     }
 
-    // The levels are raftdb's. The two weak ones bypass the core, and promise nothing that could be checked.
+    // As on a real node, only a stale read bypasses the core. Version 1 has raftdb's default level instead, at which a
+    // node responds if it believes that it is the leader.
     private void Read(SimulatedMember member, string level)
     {
         var (id, core) = (new ReadId(++_reads), member.Running);
-        OnEvent(member, new ScenarioEvent.ReadAsked(id, level));
-        if (level == "consistent")
+        var isLinearizable = level == "consistent" || (level == "default" && Version > 1);
+        OnEvent(member, new ScenarioEvent.ReadAsked(id, level, isLinearizable));
+        if (isLinearizable)
         {
             _safety.OnReadAsked(id);
             member.Do(core => core.ReadIndex(id));
             return;
         }
 
-        var isAllowed = level == "stale" || core.Role is RoleState.Leader;
+        var isAllowed = Version > 1 ? member.IsConfigured : level == "stale" || core.Role is RoleState.Leader;
         PrintRead(member, new ReadAnswer(id, core.AppliedIndex, isAllowed ? null : RefusalReason.NotLeader));
     }
 

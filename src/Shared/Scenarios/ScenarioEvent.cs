@@ -18,8 +18,8 @@ internal abstract record ScenarioEvent
 
     public sealed record Applied(EntryHeader Entry) : ScenarioEvent;
 
-    /// <summary>A client is about to read. Only a <c>consistent</c> read goes through the core.</summary>
-    public sealed record ReadAsked(ReadId Id, string Level) : ScenarioEvent;
+    /// <summary>A client is about to read. Only a linearizable read goes through the core.</summary>
+    public sealed record ReadAsked(ReadId Id, string Level, bool IsLinearizable) : ScenarioEvent;
 
     public sealed record ReadAnswered(ReadAnswer Answer) : ScenarioEvent;
 

@@ -25,6 +25,9 @@ internal sealed class SimulatedMember(RaftOptions options, IRandomSource random,
     /// <summary>The core, for an input that only a running member can accept.</summary>
     public RaftCore Running => Core ?? throw new ScenarioException($"{Id} is not running");
 
+    /// <summary>Whether the running member has a configuration. A spare node has none until it is added.</summary>
+    public bool IsConfigured => !Running.Config.Config.Voters.IsEmpty;
+
     /// <summary>Whether the process is suspended, so that the scenario's clock skips it.</summary>
     public bool IsPaused { get; set; }
 
@@ -49,6 +52,13 @@ internal sealed class SimulatedMember(RaftOptions options, IRandomSource random,
 
     /// <summary>The number of writes that are durable but not yet reported to the Raft core.</summary>
     public int SyncedCount => _synced.Count;
+
+    /// <summary>On a follower, the ticks since it last heard from its leader.</summary>
+    public int SilentTicks { get; private set; }
+
+    /// <summary>Whether a message is of a kind that restarts a follower's election timer.</summary>
+    public static bool IsFromLeader(Message message) =>
+        message is Message.AppendRequest or Message.HeartbeatRequest or Message.SnapshotRequest;
 
     public void Start()
     {
@@ -90,9 +100,20 @@ internal sealed class SimulatedMember(RaftOptions options, IRandomSource random,
         return outcome;
     }
 
+    public void Tick()
+    {
+        SilentTicks++;
+        Do(core => core.Tick());
+    }
+
     public void Step(Message message)
     {
         var outcome = Core!.Step(message);
+        if (IsFromLeader(message) && message.Term == Core.Term)
+        {
+            SilentTicks = 0;
+        }
+
         if (message is Message.AppendRequest append && outcome.Count > 0)
         {
             Invariant.Holds(

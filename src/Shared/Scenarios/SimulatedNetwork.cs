@@ -9,8 +9,11 @@ namespace Shared;
 /// <param name="IsSnapshotData">Whether it stands for the transfer of the snapshot that the message offers.</param>
 internal sealed record Packet(int Id, Message Message, int SentAt, bool IsSnapshotData)
 {
+    /// <summary>How long a message takes unless it is delayed.</summary>
+    public const int TravelTicks = 2;
+
     /// <summary>The tick at which the scenario's clock delivers it.</summary>
-    public int DueAt { get; set; } = SentAt + (IsSnapshotData ? 6 : 2);
+    public int DueAt { get; set; } = SentAt + (IsSnapshotData ? 3 * TravelTicks : TravelTicks);
 }
 
 /// <summary>The messages in flight between the members of a scenario, and the links that are cut.</summary>
@@ -38,7 +41,7 @@ internal sealed class SimulatedNetwork
         ? new Packet(++_sent, message, now, isSnapshotData)
         : throw new ScenarioException($"more than {PacketsMax} messages are in flight; deliver or drop some"));
 
-    public bool IsCut(Message message) => Cuts.Contains(((int)message.From.Value, (int)message.To.Value));
+    public bool IsCut(NodeId from, NodeId to) => Cuts.Contains(((int)from.Value, (int)to.Value));
 
     /// <summary>Cuts or heals links: <c>1-2</c> both ways, and <c>1>2</c> one way. No link heals all.</summary>
     public void SetLinks(string[] links, bool isCut, int members)

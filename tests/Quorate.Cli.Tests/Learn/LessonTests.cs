@@ -1,6 +1,7 @@
 using System.Text.Json;
 using System.Text.RegularExpressions;
 using Quorate.Cli.Learn;
+using Shared;
 
 namespace Quorate.Cli.Tests.Learn;
 
@@ -13,6 +14,12 @@ public sealed class LessonTests
     // For each step, patterns that its transcript matches in this order. One that starts with "!" matches nowhere.
     private static readonly Dictionary<string, string[][]> Claims = new()
     {
+        ["basics"] =
+        [
+            [@"n1 appends entry 3 \(A", "n1 commits entry 3.*disks of n1 and n2,", "x=A succeeded", "n3 .*x=A"],
+            ["n1 crashes", "n2 hears no heartbeat", "n2 wins the election and leads term 3", "n1 down t2"],
+            ["n2 returns x=A", "n1 down", "!stale"],
+        ],
         ["election"] =
         [
             ["n3 hears no heartbeat", "n3 wins the election and leads term 2", "!n[12] hears no heartbeat"],
@@ -36,19 +43,25 @@ public sealed class LessonTests
         ],
         ["log-repair"] =
         [
-            ["n1 rejects the pre-vote of n2", "n3 rejects the pre-vote of n2", "6@5\n", "8@3\n", "4@4\n", "!wins"],
-            ["n1 wins", "n2 rejects an append", "n2 discards entries 4 to 8", "n2 .* 7@6:no-op\n", "!n3 discards"],
+            [
+                "n1 rejects the pre-vote of n2", "n3 rejects the pre-vote of n2", "6@3:H\n", "8@2:F\n",
+                "4@3:no-op\n", "!wins",
+            ],
+            ["n1 wins", "n2 rejects an append", "n2 discards entries 4 to 8", "n2 .* 7@4:no-op\n", "!n3 discards"],
         ],
         ["old-terms"] =
         [
-            ["n1 leader t4 commit=0 .*n3=2 n4=2", "n2 .* 2@2\n", "n3 .* 2@2\n", "n4 .* 2@2\n", "!commits entr"],
-            ["n5 wins", "n2 discards entry 2", "n3 discards entry 2", "n4 discards entry 2", "n4 .* 2@3 3@5"],
+            [
+                "n1 leader t4 commit=0 .*n3=2 n4=2", "n2 .* 2@2:no-op\n", "n3 .* 2@2:no-op\n", "n4 .* 2@2:no-op\n",
+                "n5 down t3 .* 2@3:no-op\n", "!commits entr",
+            ],
+            ["n5 wins", "n2 discards entry 2", "n3 discards entry 2", "n4 discards entry 2", "n4 .* 2@3:no-op 3@5"],
         ],
         ["reads"] =
         [
-            ["n1 returns x=A, which is stale", "x=B at n2: succeeded"],
-            ["level=default", "n1 returns x=A, which is stale", "n1 leader t2", "n2 leader t3"],
-            ["n2 returns x=B", "n1 steps down", "n1 tells the client that the read failed", "!n1 returns"],
+            ["n1 returns x=A, which is stale", "n1 leader t2", "n2 leader t3", "x=B at n2: succeeded"],
+            ["level=default", "n1 steps down", "n1 tells the client that the read failed", "!n1 returns"],
+            ["level=consistent", "n3 returns x=B", "n2 leader t3", "n3 follower t3"],
         ],
         ["pre-vote"] =
         [
@@ -59,8 +72,8 @@ public sealed class LessonTests
         [
             ["n1 commits entry 4.*disks of n1 and n2,", "n4 learner t2 commit=4 x=A .*1@1.*4@2:learner"],
             [
-                "joint configuration", @"appends entry 5 \(joint", @"voters \{n1, n2, n3, n4\}", "n1 commits entry 6",
-                "4@2:learner 5@2:joint 6@2:config",
+                "joint configuration", @"appends entry 5 \(joint", "n1 commits entry 5", @"voters \{n1, n2, n3, n4\}",
+                "n1 appends entry 6", "n1 commits entry 6", "4@2:learner 5@2:joint 6@2:config",
             ],
             ["n1 leader t2 commit=6 .*7@2:B n2=7", "x=B at n1: waiting", "!commits"],
         ],
@@ -106,6 +119,25 @@ public sealed class LessonTests
                 $"{step.Situation}\n{step.Question}\n> {step.Choices[step.Answer]}\n"
                 + $"{transcript}{step.Explanation}\n\n"))
             + $"{recording.Lesson.Summary}\n");
+    }
+
+    [Theory]
+    [MemberData(nameof(Lessons))]
+    public void Lesson_starts_from_a_sandbox_and_uses_only_moves_that_the_page_offers(string id)
+    {
+        string[] moves =
+        [
+            "start", "crash", "pause", "resume", "timeout", "propose", "read", "snapshot", "disk", "cut", "heal",
+            "config", "drop", "delay", "duplicate", "deliver", "run",
+        ];
+        var sandboxes = Catalog.BuiltIn().Where(one => !one.IsLesson).Select(one => Record(one.Id).Commands[0]);
+
+        var commands = Record(id).Commands;
+
+        Assert.Contains(WithoutSeed(commands[0]), sandboxes.Select(WithoutSeed));
+        Assert.All(commands[1..], command => Assert.Contains(ScenarioSyntax.Parse(command).Verb, moves));
+
+        static string WithoutSeed(string cluster) => Regex.Replace(cluster, @" seed=\d+", "");
     }
 
     [Fact]

@@ -15,6 +15,7 @@ public sealed class ScenarioTests
     [InlineData("cluster;cluster", "line 2: a scenario starts with 'cluster', and has only one")]
     [InlineData("cluster;;# note;explode 1", "line 4: unknown command 'explode'")]
     [InlineData("cluster voters=1000", "'1000' is not a value for voters from 1 to 7")]
+    [InlineData("cluster version=3", "'3' is not a value for version from 1 to 2")]
     [InlineData("cluster voter=5", "unknown or repeated setting 'voter'")]
     [InlineData("cluster;crash 1 2", "expected 'crash NODES'")]
     [InlineData("cluster;crash 4", "'4' is not a node from 1 to 3")]
