@@ -1,42 +1,33 @@
 // What the reader can do to the cluster. Each control adds commands to the scenario.
-import { actionButton, button, segmented } from '../lib/components.js';
+import { actionButton, segmented } from '../lib/components.js';
 import { h } from '../lib/dom.js';
-import { openMessage } from './message.js';
 import { isOffline } from './server.js';
 
 /** @typedef {import('./lab.js').Lab} Lab */
 /** @typedef {import('./server.js').LabNode} LabNode */
-/** @typedef {import('./server.js').Frame} Frame */
-
-/** @param {Lab} lab */
-export function controls(lab) {
-  const { frame } = lab.run;
-  const node = frame.nodes.find(({ name }) => name === lab.selected) ?? frame.nodes[0];
-  return [
-    isOffline ? h('p', { class: 'muted' }, 'This page replays a recording. To act on the nodes yourself, run ',
-      h('code', {}, 'quorate learn'), '.') : nodeControls(lab, node, frame),
-    group('Messages', frame.messages.length === 0 ? h('span', { class: 'hint' }, 'None in flight')
-      : frame.messages.map((message) => button(`${message.type} ${message.from}→${message.to}`,
-        { small: true, 'data-key': message.id, onclick: () => openMessage(lab, message) }))),
-  ];
-}
 
 /**
  * @param {Lab} lab
  * @param {LabNode} node
- * @param {Frame} frame
  */
-function nodeControls(lab, node, frame) {
+export function controls(lab, node) {
+  if (isOffline) {
+    return h('p', { class: 'muted' }, 'This page replays a recording. To act on the nodes yourself, run ',
+      h('code', {}, 'quorate learn'), '.');
+  }
+
+  const { frame } = lab.run;
   const { name } = node;
   const [isUp, others] = [node.role !== 'down', frame.nodes.filter((other) => other !== node)];
   const isAwake = isUp && !node.isPaused;
 
+  // A button closes the menu to show its effect. The switches leave it open, because they are often set together.
   /** @type {(label: string, isPossible: unknown, ...commands: string[]) => HTMLElement} */
-  const action = (label, isPossible, ...commands) =>
-    actionButton(label, Boolean(isPossible) && (() => lab.act(...commands)), { small: true });
+  const action = (label, isPossible, ...commands) => actionButton(label, Boolean(isPossible) && (() => {
+    lab.act(...commands);
+    lab.select();
+  }), { small: true });
   return [
-    group('Act on', segmented('Node', frame.nodes.map((one) => one.name), name,
-      (choice) => lab.update(() => (lab.selected = choice)))),
     group('Process',
       isUp ? action('Crash', true, `crash ${name}`) : action('Restart', true, `start ${name}`),
       node.isPaused ? action('Resume', true, `resume ${name}`) : action('Freeze', isUp, `pause ${name}`),

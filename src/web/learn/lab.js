@@ -8,8 +8,8 @@ export class Lab {
   isPlaying = false;
   speed = 1;
 
-  /** The node that the controls act on. */
-  selected = 'n1';
+  /** @type {string | undefined} The node whose menu is open. Playback waits for the menu to close. */
+  selected;
 
   #queue = Promise.resolve();
   #timer = 0;
@@ -43,7 +43,9 @@ export class Lab {
 
       this.#render();
       clearTimeout(this.#timer);
-      if (this.isPlaying) this.#timer = setTimeout(() => this.update(() => this.#playFrame()), this.frameMs);
+      if (this.isPlaying && !this.selected) {
+        this.#timer = setTimeout(() => this.update(() => this.#playFrame()), this.frameMs);
+      }
     });
     return this.#queue;
   }
@@ -62,6 +64,21 @@ export class Lab {
       this.isPlaying = true;
       return this.#playFrame();
     });
+  }
+
+  toggle() {
+    return this.isPlaying ? this.pause() : this.play();
+  }
+
+  /** @param {string} [name] Opens the menu of this node, or closes the menu. */
+  select(name) {
+    return this.update(() => (this.selected = name));
+  }
+
+  /** @param {Run} run Replaces the current one. */
+  show(run) {
+    this.run = run;
+    this.selected = undefined;
   }
 
   /** @param {...string} commands */

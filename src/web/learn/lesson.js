@@ -7,7 +7,7 @@ import { isOffline } from './server.js';
 /**
  * @typedef {object} Place The run's place in the catalog.
  * @property {string} title
- * @property {string} [number] Such as "Lesson 2 of 11".
+ * @property {string} [number] Such as "Lesson 2 of 12".
  * @property {{title: string, id: string}} [next]
  */
 
@@ -19,6 +19,8 @@ export function createLessonCard(lab, watched) {
   const element = h('section', { class: 'card lab-lesson', 'aria-label': 'Lesson' });
   const find = (/** @type {string} */ selector) => /** @type {HTMLElement | null} */ (element.querySelector(selector));
   const focus = () => find('h2')?.focus();
+  const showResult = () => ['.lab-next', '.lab-result']
+    .forEach((part) => find(part)?.scrollIntoView({ block: 'nearest' }));
   let wasAtExplanation = false;
 
   /** @param {number} choice */
@@ -40,7 +42,6 @@ export function createLessonCard(lab, watched) {
     const prediction = run.predictions[run.step];
     const [isShown, isLast] = [run.at >= to, run.step === run.steps.length - 1];
     const { summary } = run.original.lesson;
-    const verdict = prediction === undefined ? 'What happened' : prediction === answer ? 'Right' : 'Not quite';
     return [
       h('p', {}, situation),
       h('div', { class: 'lab-choices', role: 'group', 'aria-labelledby': 'question' },
@@ -54,7 +55,7 @@ export function createLessonCard(lab, watched) {
           ? [icon('check'), h('span', { class: 'visually-hidden' }, '(the right answer)')]
           : at === prediction && icon('close'))))),
       h('div', { class: 'lab-result', role: 'status' },
-        isShown && h('p', {}, h('strong', {}, `${verdict}. `), explanation),
+        isShown && h('p', {}, h('strong', {}, `${run.verdict}. `), explanation),
         isShown && isLast && summary && notice('info', 'What to remember', h('p', {}, summary))),
       h('div', { class: 'lab-next' }, nextButton(place, isShown, isLast)),
     ];
@@ -91,6 +92,7 @@ export function createLessonCard(lab, watched) {
   return {
     element,
     focus,
+    showResult,
 
     /** @param {Place} place */
     render(place) {
@@ -100,17 +102,14 @@ export function createLessonCard(lab, watched) {
       patch(element,
         h('div', {}, h('p', { class: 'lab-progress' }, progress), h('h2', { tabindex: -1 }, place.title)),
         run.steps.length === 0 ? h('p', {}, isOffline ? 'Press Play to watch this run.'
-          : 'Press Play to start the clock, and break things with the controls. Click a message to read, drop or '
-            + 'delay it. If you rewind and then act, the run continues from that moment.')
+          : 'Press Play to start the clock. Click a node to write to it, crash it or cut it off, and a message to '
+            + 'read, drop or delay it. If you rewind and then act, the run continues from that moment.')
         : run.hasLeftLesson ? [
           h('p', {}, 'You have changed the run, so the lesson no longer describes it. Press Play to see what follows.'),
           h('div', { class: 'lab-next' },
             button('Back to the lesson', { icon: 'undo', onclick: () => ask(run.step) }))]
         : stepContent(place));
-      if (run.isAtExplanation && !wasAtExplanation && element.contains(document.activeElement)) {
-        find('.lab-next')?.scrollIntoView({ block: 'nearest' });
-      }
-
+      if (run.isAtExplanation && !wasAtExplanation && element.contains(document.activeElement)) showResult();
       wasAtExplanation = run.isAtExplanation;
     },
   };

@@ -1,4 +1,4 @@
-// One row for each node: its term, vote and timer, its log, and on a leader what it knows of the followers.
+// One row for each node: its term, vote and timer, its log, and the leader's match and next index for it.
 import { badge } from '../lib/components.js';
 import { h } from '../lib/dom.js';
 import { describe } from '../lib/raft/model.js';
@@ -20,27 +20,40 @@ export function logLegend() {
 
 /** @param {import('./server.js').Frame} frame */
 export function logRows(frame) {
-  const last = Math.max(0, ...frame.nodes.map(lastOf));
+  const leader = frame.nodes.filter(({ role }) => role === 'leader').sort((a, b) => b.term - a.term)[0];
+
+  // The next index can be one past the longest log.
+  const last = Math.max(0, ...frame.nodes.map(lastOf)) + 1;
   const count = Math.min(cellsMax, Math.max(cellsMin, last));
   const indexes = Array.from({ length: count }, (_, at) => Math.max(0, last - count) + at + 1);
   const style = { 'grid-template-columns': `repeat(${count}, minmax(0, 1fr))` };
   return [
     h('div', { class: 'lab-row raft-row-head', 'aria-hidden': true }, h('span', {}, 'Index'),
-      h('div', { class: 'raft-log', style }, indexes.map((index) => h('span', {}, index)))),
+      h('div', { class: 'raft-log', style }, indexes.map((index) => h('span', {}, index))),
+      h('span', {}, leader && `${leader.name}'s view`)),
     frame.nodes.map((node) => {
       const { label, tone } = describe(toRaftNode(node, frame));
+      const known = leader?.followers.find(({ name }) => name === node.name);
       return h('div', { class: 'lab-row', role: 'group', 'aria-label': node.name, 'data-key': node.name },
         h('div', { class: 'lab-node' },
           h('p', {}, h('strong', {}, node.name), badge(label, tone), node.role !== 'down' && node.value
             && h('span', { class: 'lab-value', title: 'The state machine' }, `x=${node.value}`)),
           h('p', {}, facts(node))),
         h('div', { class: 'raft-log', style, role: 'img', 'aria-label': describeLog(node) },
-          indexes.map((index) => cell(node, index, count > cellsMin))),
-        node.followers.length > 0 && h('p', { class: 'lab-followers' }, 'Its view:',
-          node.followers.map(({ name, match, next, state }) => h('span', {},
-            h('strong', {}, name), ` match ${match}, next ${next}`, state !== 'replicate' && ` (${state})`))));
+          indexes.map((index) => h('span', { class: 'lab-slot' }, cell(node, index, count > cellsMin),
+            index === known?.match && mark('match'), index === known?.next && mark('next')))),
+        h('p', { class: 'lab-indexes' }, known && [
+          h('span', { title: `${leader.name} knows that this log matches its own up to entry ${known.match}` },
+            mark('match'), `match ${known.match} `),
+          h('span', { title: `${leader.name} sends entry ${known.next} next (${known.state})` },
+            mark('next'), `next ${known.next}`)]));
     }),
   ];
+}
+
+/** @param {'match' | 'next'} kind */
+function mark(kind) {
+  return h('span', { class: `lab-mark is-${kind}` });
 }
 
 /** @param {LabNode} node */
@@ -87,5 +100,5 @@ function cell(node, index, isNarrow) {
     style: { '--term': `var(--chart-${(entry.term % 4) + 1})` },
     title: `Entry ${index}: term ${entry.term}, ${status}${entry.isDurable ? '' : ', not on disk'}`,
   }, h(short ? 'small' : 'b', {}, (isNarrow && short) || entry.label),
-  h(entry.label ? 'small' : 'b', {}, `t${entry.term}`));
+  h(entry.label && !short ? 'small' : 'b', {}, `t${entry.term}`));
 }

@@ -1,5 +1,5 @@
 // The safety properties, the clients' requests and the events of a run.
-import { badge } from '../lib/components.js';
+import { badge, button } from '../lib/components.js';
 import { h } from '../lib/dom.js';
 import { icon } from '../lib/icons.js';
 import { timelineItems } from '../lib/raft/timeline.js';
@@ -14,7 +14,7 @@ const properties = [
   ['LogMatching', 'Log Matching', 'If two logs have an entry with the same index and term, they are equal up to it.'],
   ['LeaderCompleteness', 'Leader Completeness', 'A leader has every entry that was committed in an earlier term.'],
   ['StateMachineSafety', 'State Machine Safety', 'No two nodes apply different entries at the same index.'],
-  ['LinearizableReads', 'Consistent reads', 'A read with level=consistent sees all writes that finished earlier.'],
+  ['LinearizableReads', 'Consistent reads', 'Unless its level is stale, a read sees all earlier writes.'],
 ];
 
 /** @type {Record<string, import('../lib/components.js').Tone>} */
@@ -30,7 +30,25 @@ export function safetyRows({ violations }) {
 
 /** @param {Frame} frame */
 export function requestRows({ requests }) {
-  return requests.map(({ text, status, outcome }) => h('li', {}, text, badge(outcome, requestTones[status])));
+  return requests.map((request) => h('li', {}, request.text, outcomeBadge(request)));
+}
+
+/** @param {import('./server.js').ClientRequest} request */
+export function outcomeBadge({ outcome, status }) {
+  return badge(outcome, requestTones[status]);
+}
+
+/**
+ * The verdicts on the prediction and on safety, for a screen that is too small to keep their cards in view.
+ * @param {import('./run.js').Run} run
+ * @param {() => void} showResult
+ */
+export function verdicts({ verdict, frame }, showResult) {
+  return [
+    Object.keys(frame.violations).length > 0 ? badge('Safety is broken', 'danger', { icon: 'error' })
+      : badge('Safety holds', 'ok', { icon: 'checkCircle' }),
+    verdict && button(`${verdict}: see why`, { small: true, onclick: showResult }),
+  ];
 }
 
 /** @param {Frame[]} frames All frames up to the current one. */

@@ -28,7 +28,7 @@ export function createPlayback(lab) {
         }),
         button(isPlaying ? 'Pause' : 'Play', {
           icon: isPlaying ? 'pause' : 'play', kind: 'primary', small,
-          onclick: () => (isPlaying ? lab.pause() : lab.play()),
+          'aria-keyshortcuts': 'Space', onclick: () => lab.toggle(),
         }),
         button('Step forward', {
           icon: 'chevronRight', iconOnly: true, small, onclick: () => lab.pause(() => run.advance()),

@@ -3,6 +3,11 @@ import { isOffline, record } from './server.js';
 
 /** @typedef {import('./server.js').Recording} Recording */
 
+/**
+ * @typedef {{commands?: string[], at: number, end: number, step: number, predictions: Record<number, number>,
+ *   hasLeftLesson: boolean}} Progress What the reader has done. It has commands only if the run was changed.
+ */
+
 const lookaheadTicks = 50;
 
 export class Run {
@@ -12,18 +17,14 @@ export class Run {
   /** The step of the lesson that is shown. */
   step = 0;
 
-  /** @type {number[]} The reader's prediction for each step. */
-  predictions = [];
+  /** @type {Record<number, number>} The reader's prediction for each step. */
+  predictions = {};
 
   /** Whether the reader has changed the run before the end of its lesson. */
   hasLeftLesson = false;
 
-  /**
-   * @param {Recording} recording
-   * @param {string | Blob} text The scenario that was recorded.
-   */
-  constructor(recording, text) {
-    this.text = text;
+  /** @param {Recording} recording */
+  constructor(recording) {
     this.original = this.recording = recording;
 
     /** The last frame that belongs to the run. Those after it were only recorded ahead. */
@@ -44,11 +45,33 @@ export class Run {
 
   /** The run as a scenario file. While the run is unchanged, that includes its lesson. */
   get scenario() {
-    return this.recording === this.original ? this.text : this.commandsUpTo(this.end).join('\n');
+    return this.recording === this.original ? this.original.source : this.commandsUpTo(this.end).join('\n');
   }
 
   get isAtExplanation() {
     return !this.hasLeftLesson && this.at === this.steps[this.step]?.to;
+  }
+
+  /** How the reader's prediction turned out, once the result of the step is shown. */
+  get verdict() {
+    const step = this.steps[this.step];
+    if (!step || this.hasLeftLesson || this.at < step.to) return undefined;
+    const prediction = this.predictions[this.step];
+    if (prediction === undefined) return 'What happened';
+    return prediction === step.answer ? 'Right' : 'Not quite';
+  }
+
+  /** @returns {Progress} */
+  get progress() {
+    const { at, end, step, predictions, hasLeftLesson } = this;
+    const commands = this.recording === this.original ? undefined : this.recording.commands;
+    return { commands, at, end, step, predictions, hasLeftLesson };
+  }
+
+  /** @param {Progress} progress That of an earlier run of the same scenario. */
+  async restore({ commands, ...position }) {
+    const recording = commands ? await record(commands.join('\n')) : this.original;
+    if (position.end < recording.frames.length) Object.assign(this, position, { recording });
   }
 
   /** @param {number} at */
@@ -97,7 +120,7 @@ export class Run {
     const known = this.recording.frames.slice(0, this.at + 1);
     const next = await record([...this.commandsUpTo(this.at), ...commands].join('\n'), known.length).catch((error) => {
       const limit = /^line \d+: (.* scenario .* (at most|more than) .*)/.exec(error.message)?.[1];
-      throw limit ? new Error(`${limit}. Rewind, or reload the page to start again.`) : error;
+      throw limit ? new Error(`${limit}. Rewind, or press Start over.`) : error;
     });
     this.recording = { ...next, frames: [...known, ...next.frames] };
   }

@@ -5,21 +5,23 @@ import { ApiError, request } from '../lib/api.js';
  * @typedef {{index: number, term: number, label: string, isDurable: boolean}} Entry
  * @typedef {{name: string, role: string, term: number, vote?: string, disk: string, isPaused: boolean, timer?: number,
  *   isVoteUnsynced: boolean, commit: number, trimmed: number, entries: Entry[], value?: string, voters: string[],
- *   outgoing: string[], learners: string[],
+ *   outgoing: string[], learners: string[], votes?: number,
  *   followers: {name: string, match: number, next: number, state: string}[]}} LabNode
  * @typedef {{id: number, type: string, kind: string, granted?: boolean, text: string, from: string, to: string,
- *   term: number, sentAt: number, dueAt: number, dropped: boolean}} Message
+ *   name: string, term: number, sentAt: number, dueAt: number, dropped: boolean}} Message
  * @typedef {{kind: string, text: string, why: string, method?: string, note: string}} LabEvent
+ * @typedef {{node: string, text: string, status: string, outcome: string}} ClientRequest
  * @typedef {{command: number, ticks?: number, now: number, nodes: LabNode[], messages: Message[], cuts: string[],
- *   events: LabEvent[], requests: {text: string, status: string, outcome: string}[],
- *   violations: Record<string, string>}} Frame
+ *   events: LabEvent[], requests: ClientRequest[], violations: Record<string, string>}} Frame
  * @typedef {{situation: string, question: string, choices: string[], answer: number, explanation: string,
  *   from: number, to: number}} Step
  * @typedef {{commands: string[], frames: Frame[], lesson: {title: string, steps: Step[], summary: string},
- *   nodes: string[], timerMax: number, stopped?: string}} Recording
- * @typedef {{id: string, title: string, isLesson: boolean, text?: string | Blob,
- *   recording?: Recording}} CatalogEntry
+ *   nodes: string[], timerMax: number, stopped?: string, source: string}} Recording
+ * @typedef {{id: string, title: string, isLesson: boolean, text?: string, recording?: Recording}} CatalogEntry
  */
+
+// As in ScenarioFile.cs. The server closes the connection on a much larger file, so its error would not arrive.
+const mebibytesMax = 4;
 
 const embedded = document.getElementById('catalog')?.textContent;
 
@@ -37,12 +39,16 @@ export async function readCatalog() {
  * @returns {Promise<Recording>}
  */
 export async function record(scenario, from = 0) {
+  if (scenario instanceof File && scenario.size > mebibytesMax * 2 ** 20) {
+    throw new Error(`The file ${scenario.name} is too large. A scenario can be at most ${mebibytesMax} MiB.`);
+  }
+
   return (await call(`run?from=${from}`, scenario)).json();
 }
 
 /**
  * @param {'save' | 'export'} verb
- * @param {string | Blob} scenario
+ * @param {string} scenario
  * @param {string} name
  */
 export async function download(verb, scenario, name) {

@@ -1,8 +1,12 @@
-// The diagram of one frame, with the election timers and the messages in flight.
+// The diagram of one frame: the nodes with their election timers, the client and the messages in flight.
 import { h, patch, svg } from '../lib/dom.js';
-import { between, classOf, drawLinks, drawNode, labelOf, laneOf, placeOf } from '../lib/raft/diagram.js';
+import { icon } from '../lib/icons.js';
+import { drawLinks, drawNode, placeOf } from '../lib/raft/diagram.js';
 import { describe } from '../lib/raft/model.js';
-import { openMessage } from './message.js';
+import { createNodeMenu } from './node-menu.js';
+import { outcomeBadge } from './panels.js';
+import { isOffline } from './server.js';
+import { drawMessages } from './traffic.js';
 
 /** @typedef {import('./server.js').LabNode} LabNode */
 /** @typedef {import('./server.js').Frame} Frame */
@@ -26,56 +30,74 @@ export function toRaftNode({ name, role, term, commit, voters, learners, isPause
 
 /** @param {import('./lab.js').Lab} lab */
 export function createStage(lab) {
-  const links = svg('svg', { class: 'raft-links' });
+  const links = svg('svg', { class: 'raft-links', 'aria-hidden': true });
   const [members, messages] = [h('div', { class: 'raft-layer' }), h('div', { class: 'raft-layer' })];
-  const element = h('div', { class: 'raft-stage', role: 'img' },
-    h('div', { class: 'raft-ring', 'aria-hidden': true }, links, members, messages));
+  const ring = h('div', { class: 'raft-ring' }, links, members, messages);
+  const client = h('div', { class: 'lab-client', role: 'group', 'aria-label': 'Client' });
+  const menu = createNodeMenu(lab, (name) => members.querySelector(`[data-key=${name}] button`));
+  const element = h('div', { class: 'raft-stage', role: 'group', 'aria-label': 'Diagram of the cluster' },
+    ring, client, menu.element,
+    h('p', { class: 'hint lab-tip' }, isOffline ? 'Click a message.' : 'Click a node or a message.',
+      h('span', { class: 'wide-only' }, ' Space pauses.')));
 
-  return {
-    element,
+  function render() {
+    const { nodes, cuts, requests } = lab.run.frame;
+    const points = nodes.map((_, at) => placeOf(at, nodes.length));
+    const request = requests.at(-1);
+    element.classList.toggle('is-crowded', nodes.length > 3);
+    element.style.setProperty('--glide', `${lab.isPlaying ? Math.min(lab.frameMs, 450) : 200}ms`);
+    patch(members, nodes.map((node, at) => drawMember(lab, node, points[at])));
+    patch(client, h('strong', {}, icon('user'), 'Client'),
+      request && [h('span', {}, request.text), outcomeBadge(request)]);
 
-    render() {
-      const { frame, recording } = lab.run;
-      const { nodes, cuts } = frame;
-      const points = nodes.map((_, at) => placeOf(at, nodes.length));
-      const drawn = nodes.map((node) => toRaftNode(node, frame));
-      element.classList.toggle('is-crowded', nodes.length > 3);
-      element.style.setProperty('--glide', `${lab.isPlaying ? Math.min(lab.frameMs, 450) : 200}ms`);
-      element.ariaLabel = `Diagram of the cluster. ${drawn.map((n) => `${n.name}: ${describe(n).label}`).join(', ')}.`;
-      patch(links, drawLinks(points, (one, other) => [[one, other], [other, one]]
-        .some(([from, to]) => nodes[to].role === 'down' || cuts.includes(`${nodes[from].name}>${nodes[to].name}`))));
-      patch(members, nodes.map(({ name, timer }, at) => {
-        const node = drawNode(drawn[at], points[at]);
-        const ring = svg('circle', {
-          cx: 50, cy: 50, r: 47, pathLength: recording.timerMax,
-          style: { 'stroke-dasharray': `${timer ?? 0} ${recording.timerMax}` },
-        });
-        node.append(h('span', { class: 'lab-timer', onclick: () => lab.update(() => (lab.selected = name)) },
-          svg('svg', { viewBox: '0 0 100 100' }, ring)));
-        return node;
+    const size = members.firstElementChild?.clientWidth ?? 0;
+    const boxes = new Map(points.map(({ x, y }, at) => [nodes[at].name,
+      { x: x * ring.clientWidth / 100, y: y * ring.clientHeight / 100, width: size, height: size }]));
+    const asked = request?.status === 'waiting' && boxes.get(request.node);
+    patch(links,
+      drawLinks(points, (one, other) => [[one, other], [other, one]]
+        .some(([from, to]) => nodes[to].role === 'down' || cuts.includes(`${nodes[from].name}>${nodes[to].name}`))),
+      asked && svg('line', {
+        class: 'lab-request',
+        x1: client.offsetLeft + client.offsetWidth / 2 - ring.offsetLeft,
+        y1: client.offsetTop + client.offsetHeight / 2 - ring.offsetTop,
+        x2: asked.x,
+        y2: asked.y,
       }));
+    patch(messages, drawMessages(lab, boxes));
+    menu.render();
+  }
 
-      const placeOfNode = (/** @type {string} */ name) => points[nodes.findIndex((node) => node.name === name)];
-      patch(messages, frame.messages.map((message, at) => {
-        const [from, to] = [placeOfNode(message.from), placeOfNode(message.to)];
-        if (!from || !to) return null;
-        const elapsed = Math.min(1, (frame.now - message.sentAt) / Math.max(1, message.dueAt - message.sentAt - 1));
-        const { x, y } = between(from, to, 0.34 + (message.dropped ? 0.16 : 0.32) * elapsed);
-        const isDot = message.kind === 'heartbeat';
-        const stacked = frame.messages.slice(0, at).filter((other) => other.from === message.from
-          && other.to === message.to && other.sentAt === message.sentAt && (other.kind === 'heartbeat') === isDot);
-        return h('span', {
-          class: classOf(message),
-          'data-kind': message.kind,
-          'data-key': message.id,
-          title: `${message.type}. Click to open it.`,
-          style: {
-            '--x': `${x}%`, '--y': `${y}%`, '--from-x': `${from.x}%`, '--from-y': `${from.y}%`,
-            margin: isDot ? 0 : laneOf(from, to), translate: `0 ${stacked.length * (isDot ? 12 : 21)}px`,
-          },
-          onclick: () => openMessage(lab, message),
-        }, labelOf(message));
-      }));
-    },
-  };
+  new ResizeObserver(render).observe(element);
+  return { element, render };
+}
+
+/**
+ * @param {import('./lab.js').Lab} lab
+ * @param {LabNode} node
+ * @param {import('../lib/raft/diagram.js').Point} point
+ */
+function drawMember(lab, node, point) {
+  const { frame, recording: { timerMax } } = lab.run;
+  const { name, timer = 0, votes } = node;
+  const drawn = toRaftNode(node, frame);
+  const element = drawNode(drawn, point);
+  element.append(h('button', {
+    type: 'button',
+    class: 'lab-timer',
+    'aria-label': `Act on ${name}`,
+    'aria-description': describe(drawn).label,
+    'aria-haspopup': 'dialog',
+    'aria-expanded': String(lab.selected === name),
+    onclick: () => lab.select(lab.selected === name ? undefined : name),
+  }, svg('svg', { viewBox: '0 0 100 100' }, svg('circle', {
+    cx: 50, cy: 50, r: 47, pathLength: timerMax, style: { 'stroke-dasharray': `${timer} ${timerMax}` },
+  }))));
+  if (votes !== undefined) {
+    const voters = new Set([...node.voters, ...node.outgoing]).size;
+    element.append(
+      h('span', { class: 'lab-votes' }, `${votes}/${voters} ${node.role === 'candidate' ? 'votes' : 'pre-votes'}`));
+  }
+
+  return element;
 }

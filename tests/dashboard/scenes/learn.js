@@ -19,7 +19,7 @@ export default async function ({ page, capture }) {
   }
 
   try {
-    await answer('election', 0);
+    await answer('basics', 0);
     await page.locator('.lab-choices').waitFor();
     await capture('learn-question');
     for (const [lesson, questions] of [['isolated-leader', 2], ['old-terms', 1], ['snapshot', 2], ['lying-disk', 3]]) {
@@ -28,12 +28,14 @@ export default async function ({ page, capture }) {
     }
 
     await answer('five-nodes', 0);
+    await press('Act on n1');
+    await capture('learn-menu');
     await press('Time out');
     for (let events = 0; events < 3; events++) await press('Next event');
     await press('Step forward');
-    await page.getByRole('button', { name: /^VoteResponse/ }).first().waitFor();
+    await page.getByRole('button', { name: /^RequestVote response/ }).first().waitFor();
     await capture('learn-sandbox');
-    await press(/^VoteResponse/);
+    await press(/^RequestVote response/);
     await capture('learn-message');
   } finally {
     await learn.stop();

@@ -32,6 +32,38 @@ async function readLessons() {
   })).filter(({ answers }) => answers.length > 0);
 }
 
+/** Clicks a node in the diagram, and then a button of its menu. */
+async function act(page, node, name) {
+  await button(page, `Act on ${node}`).click();
+  await button(page, name).click();
+  await expect(page.getByRole('dialog')).toBeHidden();
+}
+
+/** Drops the messages whose names match, of which there must be some. */
+async function drop(page, name) {
+  const messages = page.getByRole('button', { name });
+  await messages.first().waitFor();
+  for (let left = await messages.count(); left > 0; left--) {
+    await messages.last().click();
+    await button(page, 'Drop').click();
+    await expect(messages).toHaveCount(left - 1);
+  }
+}
+
+async function stepTicks(page, count) {
+  const now = Number((await clock(page).innerText()).split(' ')[1]);
+  for (let left = count; left > 0; left--) await button(page, 'Step forward').click();
+  await expect(clock(page)).toHaveText(`tick ${now + count}`);
+}
+
+/** Checks the terms of the entries in each log, and that all logs are in view. */
+async function expectLogs(page, ...expected) {
+  await expect.poll(() => page.getByRole('img', { name: /^Log/ }).evaluateAll((logs) =>
+    logs.map((log) => log.ariaLabel.match(/(?<=term )\d+/g).join(' ')))).toEqual(expected);
+  await expect(row(page, `n${expected.length}`)).toBeInViewport({ ratio: 1 });
+  await expect(page.locator('.raft-stage')).toBeInViewport({ ratio: 1 });
+}
+
 /** Presses "Next event" until an event appears. */
 async function stepTo(page, text) {
   const event = list(page, 'Events').getByText(text).first();
@@ -90,12 +122,12 @@ test('a wrong prediction is corrected, and the reader can leave the lesson and r
   await button(page, 'Yes, as soon as a majority has received it').click();
   await expect(page.locator('.lab-result')).toContainText('Not quite.');
   await expect(row(page, 'n2').getByRole('img')).toHaveAccessibleName(/3: term 2 A, not on disk/);
-  await expect(row(page, 'n1')).toContainText('n2 match 2, next 4');
+  await expect(row(page, 'n2')).toContainText('match 2 next 4');
   await expect(list(page, 'Events')).toContainText('RaftCore.AppendToLog · docs/raft/durability.md');
   await expectAccessible(page);
   await expectFitsPhone(page);
 
-  await button(page, 'Crash').click();
+  await act(page, 'n1', 'Crash');
   await expect(row(page, 'n1')).toContainText('Down');
   await button(page, 'Back to the lesson').click();
   await expect(row(page, 'n1')).toContainText('Leader');
@@ -103,30 +135,31 @@ test('a wrong prediction is corrected, and the reader can leave the lesson and r
 
 test('acting after a rewind continues from there, and the run can be shared', async ({ page, learn }, info) => {
   await page.goto(`${learn.url}#three-nodes`);
-  await button(page, 'Time out').click();
-  await button(page, 'PreVoteRequest n1→n2').waitFor();
+  await act(page, 'n1', 'Time out');
+  await button(page, 'PreVote n1→n2').waitFor();
   await stepTo(page, 'n1 commits entries 1 to 2');
-  await button(page, 'Write').click();
+  await act(page, 'n1', 'Write');
   await stepTo(page, 'x=A succeeded');
 
   await page.getByRole('slider').press('Home');
   await expect(clock(page)).toHaveText('tick 0');
   await button(page, 'Step forward').click();
-  await button(page, 'PreVoteRequest n1→n2').click();
+  await button(page, 'PreVote n1→n2').click();
   await expect(page.getByRole('dialog')).toContainText('Would you vote for me in term 2?');
   await button(page, 'Drop').click();
   await expectNoDialog(page);
+  await button(page, 'Act on n1').click();
   await row(page, 'Link to n3').getByRole('button', { name: 'no receive' }).click();
   await expect(list(page, 'Events')).toContainText('n3 → n1');
+  await button(page, 'Close').click();
   await stepTo(page, 'wins the election');
   await expect(list(page, 'Events')).toContainText('n1 starts another pre-vote');
   await expect(list(page, 'Events')).not.toContainText('x=A');
 
-  await button(page, 'Add a node').click();
+  await act(page, 'n1', 'Add a node');
   await expect(list(page, 'Events')).toContainText('A new leader must first commit an entry of its own term');
   await stepTo(page, 'commits entries 1 to 2');
-  await row(page, 'Node').getByRole('button', { name: 'n4' }).click();
-  await button(page, 'Add n4').click();
+  await act(page, 'n4', 'Add n4');
   await stepTo(page, 'n4 appends entries');
   const events = await list(page, 'Events').innerText();
   const scenario = await download(page, 'Save', info.outputPath('run.golden'));
@@ -145,7 +178,130 @@ test('acting after a rewind continues from there, and the run can be shared', as
   await expect(list(page, 'Events')).toContainText('is dropped');
   await page.getByRole('slider').press('End');
   await expect.poll(() => list(page, 'Events').innerText()).toBe(events);
+  await button(page, 'Act on n1').click();
+  await expect(page.getByRole('dialog')).toContainText('This page replays a recording.');
   await expect(button(page, 'Crash')).toHaveCount(0);
+});
+
+test('figure 8 of the Raft paper can be played in the sandbox on a small laptop', async ({ page, learn }) => {
+  test.slow();
+  await page.setViewportSize({ width: 1366, height: 660 });
+  await page.goto(`${learn.url}#five-nodes`);
+
+  // A restarted node learns the current term from its first attempt.
+  async function restartAndElect(node, term) {
+    await act(page, node, 'Restart');
+    await act(page, node, 'Time out');
+    await stepTicks(page, 5);
+    await act(page, node, 'Time out');
+    await stepTo(page, `${node} wins the election and leads term ${term}`);
+  }
+
+  await test.step('(a) n1 copies entry 2 only to n2', async () => {
+    await act(page, 'n1', 'Time out');
+    await stepTo(page, 'n2 votes for n1');
+    await expect(page.getByText('1/5 votes')).toBeVisible();
+    await stepTo(page, 'n1 wins');
+    await drop(page, /n1→n[345]/);
+    await stepTicks(page, 3);
+    await expectLogs(page, '1 2', '1 2', '1', '1', '1');
+  });
+
+  await test.step('(b) n5 creates a different entry 2', async () => {
+    await act(page, 'n1', 'Crash');
+    await act(page, 'n5', 'Time out');
+    await stepTo(page, 'n5 wins the election and leads term 3');
+    await drop(page, /n5→/);
+    await stepTicks(page, 1);
+    await expectLogs(page, '1 2', '1 2', '1', '1', '1 3');
+  });
+
+  await test.step('(c) n1 copies its entry 2 to a majority, but does not commit it', async () => {
+    await act(page, 'n5', 'Crash');
+    await restartAndElect('n1', 4);
+    await drop(page, /n1→n[24]/);
+    await stepTicks(page, 9);
+    await expectLogs(page, '1 2 4', '1 2', '1 2', '1', '1 3');
+    await expect(row(page, 'n3')).toContainText('match 2');
+    await expect(list(page, 'Events')).not.toContainText('n1 commits');
+  });
+
+  const fork = await page.getByRole('slider').inputValue();
+  await test.step('(d) n5 overwrites it', async () => {
+    await drop(page, /n1→/);
+    await act(page, 'n1', 'Crash');
+    await restartAndElect('n5', 5);
+    await stepTo(page, 'n5 commits');
+    await expectLogs(page, '1 2 4', '1 3 5', '1 3 5', '1 3 5', '1 3 5');
+    await expect(list(page, 'Safety').getByText('holds')).toHaveCount(6);
+  });
+
+  await test.step('(e) if n1 first commits an entry of its own term, n5 cannot win', async () => {
+    await page.getByRole('slider').fill(fork);
+    await expect(row(page, 'n5')).toContainText('Down');
+    await act(page, 'n4', 'Isolate');
+    await stepTo(page, 'n1 commits');
+    await expectLogs(page, '1 2 4', '1 2 4', '1 2 4', '1', '1 3');
+    await act(page, 'n1', 'Crash');
+    await act(page, 'n5', 'Restart');
+    await act(page, 'n5', 'Time out');
+    await stepTo(page, /n[23] wins the election/);
+  });
+});
+
+test('nodes and messages work by keyboard, and Space pauses', async ({ page, learn }) => {
+  await page.goto(`${learn.url}#three-nodes`);
+  await button(page, 'Play').waitFor();
+
+  async function tabAndPress(name, key) {
+    while (!await page.locator(':focus').and(button(page, name)).count()) await page.keyboard.press('Tab');
+    await page.keyboard.press(key);
+  }
+
+  await tabAndPress('Act on n2', 'Space');
+  await expect(button(page, 'Crash')).toBeFocused();
+  await page.keyboard.press('Escape');
+  await expect(button(page, 'Act on n2')).toBeFocused();
+  await page.keyboard.press('Enter');
+  await expectAccessible(page);
+  await tabAndPress('Time out', 'Space');
+  await expect(button(page, 'Act on n2')).toBeFocused();
+  await expect(page.getByText('1/3 pre-votes')).toBeVisible();
+  await tabAndPress('PreVote n2→n3', 'Enter');
+  await tabAndPress('Drop', 'Enter');
+  await expect(button(page, 'PreVote n2→n3')).toHaveCount(0);
+
+  // The clicked button keeps the focus, but does not get the key.
+  await button(page, 'Step forward').click();
+  await page.keyboard.press('Space');
+  await expect(button(page, 'Pause')).toBeVisible();
+  await page.keyboard.press('Space');
+  await expect(button(page, 'Play')).toBeVisible();
+});
+
+test('a reload keeps a prediction, a changed run and an opened file', async ({ page, learn }) => {
+  await page.clock.install({ time: 0 });
+  await page.clock.pauseAt(3_600_000);
+  await page.goto(learn.url);
+  await button(page, 'Only when all three have stored it').click();
+  await expect(row(page, 'Client')).toContainText(/Write x=A at n1.*waiting/);
+  await button(page, 'Skip to the result').click();
+  await expect(row(page, 'Client')).toContainText('succeeded');
+  await page.reload();
+  await expect(page.locator('.lab-result')).toContainText('Not quite.');
+
+  await page.locator('input[type=file]')
+    .setInputFiles({ name: 'a.golden', mimeType: 'text/plain', buffer: Buffer.from('-cluster\n-start *') });
+  await expect(page).toHaveURL(/#file$/);
+  await act(page, 'n2', 'Crash');
+  await stepTicks(page, 2);
+  await page.reload();
+  await expect(page.locator('.lab-lesson h2')).toHaveText('a.golden');
+  await expect(row(page, 'n2')).toContainText('Down');
+  await expect(clock(page)).toHaveText('tick 2');
+
+  await button(page, 'Start over').click();
+  await expect(row(page, 'n2')).toContainText('Follower');
 });
 
 test('an unchanged lesson is saved and exported with its questions', async ({ page, learn }, info) => {
@@ -160,7 +316,7 @@ test('an unchanged lesson is saved and exported with its questions', async ({ pa
   await expect(button(page, 'No, the client keeps waiting')).toBeVisible();
 });
 
-test('a phone shows the logs while a lesson plays, and Safety before the controls', async ({ page, learn }) => {
+test('a phone shows the logs while a lesson plays, and always the verdicts and controls', async ({ page, learn }) => {
   await page.setViewportSize({ width: 390, height: 844 });
   await page.clock.install({ time: 0 });
   await page.clock.pauseAt(3_600_000);
@@ -169,7 +325,18 @@ test('a phone shows the logs while a lesson plays, and Safety before the control
 
   await expect(row(page, 'n3')).toBeInViewport();
   await expect(page.locator('.raft-stage')).toBeInViewport({ ratio: 0.9 });
-  expect((await list(page, 'Safety').boundingBox()).y).toBeLessThan((await row(page, 'Act on').boundingBox()).y);
+  await button(page, 'Skip to the result').click();
+  for (const part of [page.getByRole('banner'), list(page, 'Events')]) {
+    await part.scrollIntoViewIfNeeded();
+    await expect(row(page, 'Playback')).toBeInViewport({ ratio: 1 });
+    await expect(row(page, 'Verdicts').getByText('Safety holds')).toBeInViewport();
+    await expect(button(page, 'Right: see why')).toBeInViewport();
+  }
+
+  await button(page, 'Right: see why').click();
+  await expect(page.locator('.lab-result')).toBeInViewport({ ratio: 0.9 });
+  await button(page, 'Act on n2').click();
+  await expect(page.getByRole('dialog')).toBeInViewport({ ratio: 0.99 });
 });
 
 test('the lab explains why it cannot duplicate a forwarded write or run longer', async ({ page, learn }) => {
@@ -178,7 +345,7 @@ test('the lab explains why it cannot duplicate a forwarded write or run longer',
   await page.goto(learn.url);
 
   await load('-cluster\n-start *\n-elect 1\n-propose 2');
-  await button(page, 'ForwardedProposals n2→n1').click();
+  await button(page, 'Forward n2→n1').click();
   await expect(page.getByRole('dialog')).toContainText('a real node forwards a write only once');
   await expect(button(page, 'Duplicate')).toHaveCount(0);
   await button(page, 'Drop').click();
@@ -186,7 +353,7 @@ test('the lab explains why it cannot duplicate a forwarded write or run longer',
   await load('# title: At the limit\n-cluster\n-run 3000\n-start *');
   await expect(page.locator('.lab-lesson h2')).toHaveText('At the limit');
   await button(page, 'Play').click();
-  await expect(page.locator('.toast')).toContainText('A scenario can run for at most 3000 ticks. Rewind, or reload');
+  await expect(page.locator('.toast')).toContainText('A scenario can run for at most 3000 ticks. Rewind, or press');
 });
 
 test('the text of a loaded file stays text, and a bad file gets an error', async ({ page, learn }) => {
@@ -197,6 +364,8 @@ test('the text of a loaded file stays text, and a bad file gets an error', async
 
   await load('cluster\n<b>crash</b> 1');
   await expect(page.locator('.toast')).toContainText('Line 2: unknown command \'<b>crash</b>\'');
+  await load('#'.repeat(4 * 2 ** 20 + 1));
+  await expect(page.locator('.toast').last()).toContainText('a.golden is too large. A scenario can be at most 4 MiB.');
   await load(`# title: ${title}\ncluster`);
   await expect(page.locator('.lab-lesson h2')).toHaveText(title);
 });
