@@ -1,6 +1,6 @@
 // Keeps a view's data current at a bounded cost to the cluster.
 
-/** eng/dashboard.cs simulates this interval. */
+/** `eng/check dashboard` simulates this interval. */
 const pauseMs = 2000;
 const pauseMsMax = 10_000;
 
