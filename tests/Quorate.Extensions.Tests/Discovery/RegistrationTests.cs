@@ -109,6 +109,7 @@ public sealed class RegistrationTests(OneNode node) : IClassFixture<OneNode>
         await using var cluster = await TestCluster.StartAsync(2, fatalErrors.Options);
         var client = cluster.Nodes[1].CreateClient(new() { LeaderTimeout = TimeSpan.FromMilliseconds(200) });
         var outage = new TaskCompletionSource();
+        var isDown = false;
         await using var service = await WebService.StartAsync(
             client, _name, services => services.AddHealthChecks().AddAsyncCheck("cache", CheckAsync), options =>
                 (options.LeaseDuration, options.CheckInterval) = (TimeSpan.FromSeconds(8), TimeSpan.FromSeconds(0.1)));
@@ -118,6 +119,9 @@ public sealed class RegistrationTests(OneNode node) : IClassFixture<OneNode>
 
         outage.SetResult();
         await Wait.UntilAsync(() => later.Lost.IsCancellationRequested);
+
+        // The quorum can return before StartAsync does. A check that still failed then would rightly remove the key.
+        Volatile.Write(ref isDown, false);
         await cluster.Nodes[0].StartAsync();
         await Wait.UntilAsync(async () => await ReadAsync(cluster.Client) is { } now && now.Lease != before.Lease);
 
@@ -129,10 +133,11 @@ public sealed class RegistrationTests(OneNode node) : IClassFixture<OneNode>
             if (outage.Task.IsCompleted)
             {
                 outage = new();
+                Volatile.Write(ref isDown, true);
                 await cluster.Nodes[0].KillAsync();
             }
 
-            return cluster.Nodes[0].IsRunning ? HealthCheckResult.Healthy() : HealthCheckResult.Unhealthy();
+            return Volatile.Read(ref isDown) ? HealthCheckResult.Unhealthy() : HealthCheckResult.Healthy();
         }
     }
 
