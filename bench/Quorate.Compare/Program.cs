@@ -24,7 +24,7 @@ if (settings.Subject == Subject.Distance && !Distance.IsIsolated)
     return await Distance.RunIsolatedAsync(args) ? 0 : 1;
 }
 
-if (settings.LoadExecutable is null && settings.Subject != Subject.Distance)
+if (settings.LoadExecutable is null && settings.Subject is not (Subject.Distance or Subject.EqualRates))
 {
     // A Native AOT load generator needs no warm-up and leaves more CPU for the nodes.
     await Checkout.RunAsync(
@@ -39,6 +39,7 @@ var (page, title, nodes) = settings.Subject switch
     Subject.TlsCost => ("tls", "Beside plaintext", "Three nodes of each"),
     Subject.Distance => ("beside-etcd-distance", "Beside etcd, across regions", "Three nodes of each"),
     Subject.Footprint => ("beside-etcd-footprint", "Beside etcd, on a small cluster", "Three nodes of each"),
+    Subject.EqualRates => ("beside-etcd-rates", "Beside etcd, at equal rates", "Three nodes of each"),
     _ => ("beside-etcd", "Beside etcd", "Three nodes of each"),
 };
 var baseline = settings.Contenders[0];
@@ -76,6 +77,7 @@ var isClean = await (settings.Subject switch
     Subject.TlsCost => new TlsCost(settings, report).MeasureAsync(),
     Subject.Distance => new Distance(settings, report).MeasureAsync(),
     Subject.Footprint => new Footprint(settings, report).MeasureAsync(),
+    Subject.EqualRates => new EqualRates(settings, report).MeasureAsync(),
     _ => new Throughput(settings, report).MeasureAsync(),
 });
 report.End();

@@ -32,12 +32,13 @@ internal sealed record Settings(
           --only ROWS            only these rows: ids separated by commas, or a part of a row's description
           --tls                  compare TLS and a token with plaintext instead
           --large                memory, disk use, restart, failover and a fresh member instead
+          --equal-rates          latency, CPU and memory at a tenth and at half of etcd's capacity instead
           --footprint            CPU, memory and file reads of a small or idle cluster, and idle TLS watchers instead
           --distance             latency and catch-up with members 100 ms apart instead; needs unshare, ip and TUN
           --growth               a lone node of Quorate with 10000 keys, ten times as many, and so on
           --keys N               keys in the store: 100000; with --large 1000000; with --growth up to 10000000 (5 GiB)
           --value-cache SIZE     --value-cache-bytes for the forms, but not for the build given by --before
-          --seconds N            of one turn: 2
+          --seconds N            of one turn: 2; with --equal-rates 60
           --rounds N             turns of each for a row: 3; with --tls or --before 5
           --no-syscalls          skip each row's extra turn, in which perf counts system calls
           --load PATH            a prebuilt load generator, such as {LoadFolder}/Quorate.Load from an earlier run
@@ -78,6 +79,7 @@ internal sealed record Settings(
             : arguments.Switch("--tls") ? (Subject.TlsCost, 100_000)
             : arguments.Switch("--distance") ? (Subject.Distance, 0)
             : arguments.Switch("--footprint") ? (Subject.Footprint, 100_000)
+            : arguments.Switch("--equal-rates") ? (Subject.EqualRates, 0)
             : (Subject.Throughput, 100_000);
         var isPaired = before.Length > 0;
         var isAlone = !isPaired && subject is Subject.Throughput or Subject.LargeStore && arguments.Switch("--alone");
@@ -91,7 +93,7 @@ internal sealed record Settings(
             [.. baseline, .. forms.Select(form => Packaged(form) with { Flags = flags })],
             subject,
             ReadRows(arguments, isPaired && subject == Subject.Throughput),
-            Math.Max(1, arguments.Number("--seconds", 2)),
+            Math.Max(1, arguments.Number("--seconds", subject == Subject.EqualRates ? 60 : 2)),
             Math.Max(6, arguments.Number("--sustained-seconds", 600)),
             Math.Max(1, arguments.Number("--rounds", subject == Subject.TlsCost || isPaired ? 5 : 3)),
             Math.Max(1000, arguments.Number("--keys", keys)),
@@ -154,6 +156,7 @@ internal enum Subject
     TlsCost,
     Distance,
     Footprint,
+    EqualRates,
 }
 
 /// <summary>One of the systems that are compared. <c>IsNative</c> is true if it is compiled ahead of time.</summary>
