@@ -111,6 +111,7 @@ public sealed partial class RaftCore
 
     private bool IsLogComplete => _log.Last >= _lastHeld;
 
+    // Starts a pre-vote when the election timeout expires, if this member may campaign.
     private void TickElection()
     {
         if (!_timer.Tick())
@@ -215,6 +216,7 @@ public sealed partial class RaftCore
             return;
         }
 
+        // A former leader whose process has exited counts as a rejection, so the election does not wait for it.
         switch (candidate.Votes.Tally(_log.Config, _goneLeader))
         {
             case VoteResult.Won:
@@ -222,6 +224,8 @@ public sealed partial class RaftCore
                 break;
             case VoteResult.Lost:
                 Report(new RaftFact.ElectionLost(_hard.Term, RaftRole.Candidate));
+
+                // This estimates the round-trip time. Early retries are staggered by it, to avoid another split vote.
                 _lostElectionTicks = (int)Math.Min(_tick - _termSince, (ulong)_options.ElectionTicks / 2);
                 BecomeFollower(_hard.Term, NodeId.None, "a quorum refused its vote");
                 break;

@@ -3,6 +3,7 @@ namespace Quorate.Raft;
 /// <summary>How a follower handles appends, heartbeats and commit notifications.</summary>
 public sealed partial class RaftCore
 {
+    // Appends the entries that our log lacks. The term check has already made us a follower of the sender.
     private StepOutcome OnAppendRequest(Message.AppendRequest request)
     {
         if (FindFault(request) is { } fault)
@@ -30,6 +31,8 @@ public sealed partial class RaftCore
         var end = request.Previous.Index + request.Entries.Count;
         follower.Matched = LogIndex.Max(follower.Matched, LogIndex.Max(end, _commit));
         follower.IsResponseDue = true;
+
+        // This append verifies our log only up to `end`. Later entries may be from another leader.
         AdvanceCommit(LogIndex.Min(request.Commit, end));
         return taken > 0
             ? new StepOutcome(held, request.Entries[held].Id.Index, taken, Term.Zero, null, NodeId.None)
@@ -144,6 +147,7 @@ public sealed partial class RaftCore
         }
     }
 
+    // Drops the entries that conflict with the leader's log, and what the next Ready would have reported about them.
     private void TruncateFrom(LogIndex first)
     {
         Invariant.Holds(first > _commit, "only what is not committed is truncated");

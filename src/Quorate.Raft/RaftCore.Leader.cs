@@ -177,6 +177,7 @@ public sealed partial class RaftCore
         return _tick - since >= (ulong)(_options.ElectionTicks * timeoutsAllowed);
     }
 
+    // A peer that has lost entries it had acknowledged is not trusted, so its responses count for nothing.
     private void OnAppendResponse(Message.AppendResponse response)
     {
         if (_role is not RoleState.Leader leader || leader.Peers.FindTrusted(response.From) is not { } peer)
@@ -201,6 +202,7 @@ public sealed partial class RaftCore
         }
     }
 
+    // Records a peer's acknowledgement, and returns the peer to normal replication once its log is known to match.
     private void OnAccepted(RoleState.Leader leader, Progress peer, LogIndex acknowledged)
     {
         if (peer.TryAdvance(acknowledged))
@@ -209,6 +211,7 @@ public sealed partial class RaftCore
             leader.HasNewAcknowledgements = true;
         }
 
+        // Track whether the peer keeps up with the log, as a learner must before it is promoted (thesis 4.2.1).
         peer.CheckCatchUpRound(_commit, _tick, (ulong)_options.ElectionTicks);
         var isBack = peer.State switch
         {
@@ -265,6 +268,8 @@ public sealed partial class RaftCore
         Report(new RaftFact.ProbeStarted(peer.Id, peer.Next, because));
     }
 
+    // A response echoes the heartbeat's read round. Echoes from a quorum confirm our leadership for the linearizable
+    // reads that wait for that round. A peer that has lost acknowledged entries is not trusted, and is ignored.
     private void OnHeartbeatResponse(Message.HeartbeatResponse response)
     {
         if (_role is not RoleState.Leader leader || leader.Peers.FindTrusted(response.From) is not { } peer)

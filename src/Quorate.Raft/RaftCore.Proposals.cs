@@ -95,6 +95,7 @@ public sealed partial class RaftCore
         return new StepOutcome(skipped, first, proposals.Count - skipped, term, null, NodeId.None);
     }
 
+    // Appends or rejects the proposals that another member forwarded. `rejected` is set if the node is overloaded.
     private StepOutcome HandleForwards(Message.ForwardedProposals request, RefusalReason? rejected)
     {
         var proposals = request.Proposals;
@@ -143,6 +144,8 @@ public sealed partial class RaftCore
         SendNow(new Message.ProposalsRefused(_self, request.From, _hard.Term, rejected, why));
     }
 
+    // Returns why a request is malformed, or null. Duplicates are detected by sequence number, so the proposals must
+    // come in order from one process of the sender, which the boot nonce identifies.
     private static string? FindFault(Message.ForwardedProposals request)
     {
         for (var i = 0; i < request.Proposals.Count; i++)

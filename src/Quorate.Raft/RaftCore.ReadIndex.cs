@@ -39,6 +39,8 @@ public sealed partial class RaftCore
         // Startup may have found entries at the end of the log that it could not fsync. They may or may not have been
         // acknowledged before the restart. No read index is safe until a later log write has made them durable.
         var isTailUnknown = StartedWith is { DurableUpTo: not null } && _writes.Acknowledged == WriteId.None;
+
+        // Once a leader's first entry, its no-op, is durable, the normal commit rule covers all earlier entries.
         var commitsAsLeader = _role is RoleState.Leader leader && leader.Noop <= _writes.Persisted;
         if (isTailUnknown || commitsAsLeader || !MayCampaign)
         {
@@ -56,6 +58,8 @@ public sealed partial class RaftCore
         return true;
     }
 
+    // Gives a follower the index for its linearizable reads. If the two of us form a quorum, the request itself can
+    // confirm our leadership. Otherwise it is queued for the next heartbeat round.
     private void OnReadIndexRequest(Message.ReadIndexRequest request)
     {
         var read = new WaitingRead(default, request.From, request.Number);

@@ -29,6 +29,8 @@ public sealed partial class RaftCore
         }
     }
 
+    // Whether the next Ready has messages to send or responses to count. Rounds and echoes are the heartbeats and
+    // responses that confirm linearizable reads, and an offer asks a peer whether it wants a snapshot.
     private bool HasLeaderWork(RoleState.Leader leader)
     {
         if (leader.IsHeartbeatDue || leader.HasNewAcknowledgements || leader.HasNewEchoes || CanStartRound(leader))
@@ -69,6 +71,7 @@ public sealed partial class RaftCore
         {
             if (!_log.TryTermAt(peer.Next.Previous, out var term))
             {
+                // The entries that the peer needs were trimmed from our log.
                 OfferSnapshot(peer);
                 break;
             }
@@ -76,6 +79,7 @@ public sealed partial class RaftCore
             SendAppend(peer, new EntryId(term, peer.Next.Previous));
         }
 
+        // An empty append asks again for a lost acknowledgement, or gives a distant peer the commit index early.
         if (peer.IsEmptyAppendDue || IsCommitAheadOfMatch(peer))
         {
             SendEmptyAppend(peer);

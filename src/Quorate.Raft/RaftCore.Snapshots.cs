@@ -120,6 +120,7 @@ public sealed partial class RaftCore
             _appendedFrom = LogIndex.Zero;
         }
 
+        // The next Ready records the installation in the WAL, and has the state machine load the snapshot's tables.
         _install = new PendingInstall(snapshot, HasTables: false);
         _snapshot = snapshot;
         _commit = last.Index;
@@ -165,6 +166,7 @@ public sealed partial class RaftCore
         SendHeld(new Message.SnapshotResponse(_self, request.From, _hard.Term, last, isWanted));
     }
 
+    // Handles a peer's response to a snapshot offer. The data is streamed only after the peer has accepted.
     private void OnSnapshotResponse(Message.SnapshotResponse response)
     {
         if (_role is not RoleState.Leader leader

@@ -96,6 +96,8 @@ public sealed partial class RaftCore
         _ => true,
     };
 
+    // Returns whether to consider a vote request. While a leader is active, a higher term is ignored, so that it cannot
+    // depose that leader (thesis 4.2.3). A transfer is exempt, because the leader asked for the election.
     private bool PassesVoteGate(Message.VoteRequest request, bool transfer)
     {
         if (request.Term < _hard.Term)
@@ -135,6 +137,7 @@ public sealed partial class RaftCore
         return true;
     }
 
+    // Checks the term of a message that only a leader sends. Returns true if we now follow its sender.
     private bool PassesLeaderGate(Message message)
     {
         if (message.Term < _hard.Term)
@@ -219,6 +222,7 @@ public sealed partial class RaftCore
         EndReads(RefusalReason.NoLeader);
         if (_role is RoleState.Leader led)
         {
+            // For a former leader, the last contact with the cluster is when it last heard from a quorum.
             _contactAt = led.Peers.Agreed(Measure.HeardAt, own: _tick);
         }
 

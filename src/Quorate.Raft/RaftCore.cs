@@ -162,9 +162,11 @@ public sealed partial class RaftCore
         switch (_role)
         {
             case RoleState.Candidate { IsReleased: false } candidate when _writes.DurableHardState == _hard:
+                // The vote requests and our own vote were waiting for this write.
                 Release(candidate);
                 break;
             case RoleState.Leader leader:
+                // Our own durable entries count toward the quorum, so the commit index may advance.
                 leader.HasNewAcknowledgements = true;
                 break;
         }
