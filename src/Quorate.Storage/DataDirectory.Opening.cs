@@ -111,6 +111,7 @@ public sealed partial class DataDirectory
             _facts.Add(new StorageFact.DamageFound(new DamagedFiles(_files, Path).SetAside(_content.Life.Peers), what));
         }
 
+        // Mark the directory's creation as complete, then remove temporary files and unused generations.
         Inventory.Finished();
         Inventory.Clean(_content.Life);
         Inventory.ReportUnknown();

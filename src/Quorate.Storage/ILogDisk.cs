@@ -59,6 +59,8 @@ public sealed record DiskWrite(IFile File, long Offset, IReadOnlyList<ReadOnlyMe
     public static void Run(DiskWrite write)
     {
         ArgumentNullException.ThrowIfNull(write);
+
+        // The frame is already synced if this is a retry and only the write to the slots file failed.
         if (write.Plan is not { IsFrameSynced: true })
         {
             write.File.Write(write.Offset, write.Buffers);

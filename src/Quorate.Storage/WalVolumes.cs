@@ -118,6 +118,7 @@ internal sealed class WalVolumes(IFileSystem files, string path) : IDisposable
     {
         if (_disk is null)
         {
+            // This file system has no links or mount points.
             return;
         }
 

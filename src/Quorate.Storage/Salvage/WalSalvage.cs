@@ -49,6 +49,8 @@ internal sealed class WalSalvage
             ContinueAfter(group.Last, followsDamage: true);
         }
 
+        // LastHeld is the last entry that the member may have held before an earlier loss of its log. _savedFrame is
+        // durable according to WalPosition. AtStartup is null if normal recovery failed or found no frames.
         var isEndMissing = frames.Count == 0 || source.LastHeld > Last || _isOutdated
             || frames[^1].Header.Number < _savedFrame;
         IsEndUnknown = isEndMissing || (AtStartup is null && MayContinue(frames[^1], slot?.Number));
@@ -183,6 +185,8 @@ internal sealed class WalSalvage
         _isOutdated = false;
     });
 
+    // Adds a frame's readable entries, in place of those that it overwrote. An install marker is not an entry: it
+    // records that a snapshot replaced the log up to its index, or the whole log.
     private void Replay(SalvagedFrame frame)
     {
         var header = frame.Header;

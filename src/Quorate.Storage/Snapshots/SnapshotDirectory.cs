@@ -307,6 +307,7 @@ public sealed class SnapshotDirectory
         _files.SyncDirectory(_directory);
     }
 
+    // Classifies a file found at startup: an unfinished write, a file that is not a snapshot, or a snapshot.
     private void RegisterFile(string name)
     {
         var path = PathOf(name);
@@ -423,6 +424,7 @@ public sealed class SnapshotDirectory
 
             if (staysInPlace)
             {
+                // The next startup may need this snapshot. It may list any existing segment file, so reserve them all.
                 _unreadable.Add((SnapshotFormat.LastOf(name)!.Value.Index, FindSegmentIdMax()));
             }
         }

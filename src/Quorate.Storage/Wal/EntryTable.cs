@@ -70,6 +70,7 @@ internal sealed class EntryTable
     /// <param name="hasEntries">Whether entries follow.</param>
     public string? Begin(InstallMarker? marker, EntryId frameBase, bool hasEntries)
     {
+        // Skip an installation that only dropped entries from before the start of this table.
         if (marker is not null && !IsPassed(marker, frameBase))
         {
             Install(marker);

@@ -98,6 +98,7 @@ public sealed class GroupLog
         {
             if (marker is null)
             {
+                // `mark` is the last entry that was durable before this frame.
                 return mark;
             }
 

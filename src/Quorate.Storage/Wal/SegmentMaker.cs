@@ -260,6 +260,8 @@ internal sealed class SegmentMaker : IDisposable
         }
     }
 
+    // Starts the next segment, or removes an old one to free space for it. Returns false if a new file would exceed
+    // GrowthBytesMax, which is set only while disk space is low.
     private bool TryBegin(int bytes)
     {
         DeleteTemp();

@@ -239,6 +239,7 @@ public sealed class Wal : IDisposable
             _facts.Add(new StorageFact.RoomAgain());
         }
 
+        // If this log replaces a damaged one, the data directory switches over only once there is a frame to write.
         if (_isFirstFrameWaiting && BeforeFirstFrame is { } step)
         {
             try
@@ -379,6 +380,8 @@ public sealed class Wal : IDisposable
         return log;
     }
 
+    // Builds the next frame, with one part per Raft group in it. Returns false if it must wait for PumpBackground. A
+    // seal is a frame without records, written when idle so that damage before it cannot look like a torn write.
     private bool TryBuild(IReadOnlyList<WalBatch> batches, bool isSeal, out DiskWrite? write)
     {
         Invariant.Holds(_outstanding is null, "a frame is built only after the one before is durable");
@@ -391,10 +394,14 @@ public sealed class Wal : IDisposable
         }
 
         PlanParts(batches, everyGroup: isSeal || _position == _segment.FirstFrame);
+
+        // A new term or vote is written twice, so that damage to one copy cannot make the member forget its vote.
         var doubled = _parts.Exists(static part => part.ChangesHardState);
 
         // Every frame needs space for two copies, because recovery duplicates the last one.
         var bytesNeeded = 2L * FrameHeader.SizeOf(_parts.Count, _builder.RecordBytes, _segment.Block);
+
+        // A segment that may hold purged values is left before it is full, so that it can be erased.
         if (bytesNeeded > _segment.Length - _position || LeavesSegmentEarly)
         {
             // The frame now begins a segment, so it must have the state of every group.

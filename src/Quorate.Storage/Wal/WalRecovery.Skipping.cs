@@ -77,6 +77,8 @@ internal sealed partial class WalRecovery
                 _end = default;
                 _start = (i, frame.Start);
                 _slotConflict = null;
+
+                // A segment that was skipped, even in part, is retired: it will be deleted rather than reused.
                 var retiredCount = beginsSegment ? i : i + 1;
                 _segments[..retiredCount].ForEach(static segment => segment.IsRetired = true);
             }
@@ -111,6 +113,7 @@ internal sealed partial class WalRecovery
         _facts.AddRange(_skipped);
         if (_readError is not null)
         {
+            // Startup reports this error if the checkpoint that covers the skipped frames turns out to be unusable.
             _replay.Groups[0].SkippedReadError = _readError;
         }
     }

@@ -65,6 +65,7 @@ internal sealed partial class WalRecovery(IFileSystem files, string directory, L
     /// <summary>Reads and validates the log. Changes no file.</summary>
     public void Read()
     {
+        // The slots file names a frame that is known to be durable. Without it, a truncated log would go unnoticed.
         var names = TakeInventory();
         var hasSlots = names.Contains(StateSlots.Name);
         if (_segments.Count == 0 && !hasSlots)
@@ -322,10 +323,13 @@ internal sealed partial class WalRecovery(IFileSystem files, string directory, L
         _ => throw new InvariantViolationException("there is nothing else that can stand there"),
     };
 
+    // Accepts a torn write after the last valid frame (_end), and throws if a frame that was durable is missing.
     private void ValidateTail(Tail tail, SlotState slot)
     {
         switch (ClassifyEnd(tail.Kind, slotIsLater: slot.Number > _end.Number))
         {
+            // The incomplete frame was once durable, so it is damaged. Do not widen this to a later SavedFrame: the WAL
+            // may then be an old copy with an outdated vote, which WalPosition.Require must reject instead.
             case LogEnd.Torn when SavedFrame == _end.Number + 1:
                 throw MissingFrame($"{WalPosition.FileName} records it as durable");
             case LogEnd.Torn:
