@@ -144,6 +144,8 @@ public sealed class StateMachine : IDisposable
                 entry.Id.Index == _batch.Applied.Index + 1 && entry.Id.Term >= _batch.Applied.Term,
                 "entries are applied in the order of the log, none twice and none left out");
             var before = _batch.Revision;
+
+            // Track which entry holds each large value, so that a checkpoint can link to the WAL instead of copying it.
             _table.Segments?.Logged.Entry = (entry.Id.Index, entry.Payload);
             var result = _applier.Apply(entry);
             if (!defersReads && result.Pending is { } pending)
@@ -165,6 +167,7 @@ public sealed class StateMachine : IDisposable
                 sink.CommitJudged(label, result, hasWritten: result.Revision != before);
             }
 
+            // Sample the state hash, which members compare. Skip samples that the end of this batch would discard.
             if (HashMarks.IsKept(entry.Id.Index, entries[^1].Id.Index))
             {
                 _marks = _marks.With(entry.Id.Index, _batch.Hash);

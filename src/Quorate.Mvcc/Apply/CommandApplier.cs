@@ -162,6 +162,7 @@ internal sealed class CommandApplier(WriteBatch batch)
         return result;
     }
 
+    // Decodes and applies a command, without checking whether it is a retry.
     private ApplyResult ApplyCommand(in CommittedEntry entry)
     {
         var payload = entry.Payload.Span;
@@ -183,6 +184,8 @@ internal sealed class CommandApplier(WriteBatch batch)
         }
 
         var headBytes = CommandHead.TryRead(payload, out _, out var kind, out var principal);
+
+        // Each command that was added after feature level 1 belongs to a replicated table.
         if (headBytes > 0 && kind > CommandFormat.LastOfFirstLevel)
         {
             return ApplyToTable(kind, entry.Payload[headBytes..], entry.Id.Index, principal);

@@ -46,6 +46,7 @@ internal sealed unsafe class CommitApplier(WriteBatch batch, CommitCommand commi
         return new ApplyResult { Deleted = deleted };
     }
 
+    // Checks the commit and collects its puts in _puts. It writes nothing, so a failure leaves the keys unchanged.
     private ApplyError Prepare()
     {
         var before = new TxnConditions(batch.Reader, batch.Revision, usesChecksums: true);
@@ -54,6 +55,7 @@ internal sealed unsafe class CommitApplier(WriteBatch batch, CommitCommand commi
             return ApplyError.ConditionFailed;
         }
 
+        // Under a NOSPACE alarm, a commit that only deletes is still allowed.
         if (batch.Tables.Alarms.StopsPuts && StoreCost.Of(commit) > 0)
         {
             return ApplyError.NoSpace;

@@ -100,6 +100,7 @@ internal sealed unsafe class Compactor(KvTable table)
     // Continues the pass, or begins one, until it finds chunks to merge or has examined about bytesMax bytes.
     private bool TryFindRun(int bytesMax, List<long> pins)
     {
+        // Adopt the floors of the latest compaction here, because they must not change while a run is rewritten.
         if (_noted is { } noted)
         {
             (_floors, _since) = noted;
@@ -114,6 +115,7 @@ internal sealed unsafe class Compactor(KvTable table)
             _wantsPass = false;
         }
 
+        // `pins` has the write batch numbers of the open read views, and _since is the batch of the compaction.
         var newestOldView = NewestBefore(_since, pins);
         for (var examined = 0L; examined < bytesMax; _at++)
         {

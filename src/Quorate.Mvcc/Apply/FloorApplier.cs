@@ -33,6 +33,7 @@ internal sealed unsafe class FloorApplier(WriteBatch batch)
 
         if (IsPinned(revision))
         {
+            // An open transaction still reads at an earlier revision.
             return ApplyError.Pinned;
         }
 
@@ -46,6 +47,7 @@ internal sealed unsafe class FloorApplier(WriteBatch batch)
         switch (command)
         {
             case ExpireHistoryCommand { UnixMs: > 0 } expire:
+                // Repeat the last compaction at a later time, to discard what retention policies no longer keep.
                 Advance(Table, LastCompaction, expire.UnixMs);
                 return ApplyError.None;
             case CompactPrefixCommand compact when compact.Revision > batch.Revision.Value:
@@ -96,6 +98,7 @@ internal sealed unsafe class FloorApplier(WriteBatch batch)
             return;
         }
 
+        // Limit the step, so that a wall clock that jumps ahead cannot expire all history at once.
         if (table.ClockMs > 0 && nowMs - table.ClockMs > ClockStepMsMax)
         {
             nowMs = table.ClockMs + ClockStepMsMax;
@@ -125,6 +128,8 @@ internal sealed unsafe class FloorApplier(WriteBatch batch)
         batch.RaiseFloors(table.WithRanges(ranges, compaction, new Revision(compact)), new Revision(compact));
     }
 
+    // Erases the history of some keys by raising their floor, regardless of retention policies. It fails if an open
+    // transaction has pinned an earlier revision.
     private ApplyError Purge(KeySpan keys)
     {
         var target = FloorAt(FindPurgeFloor(keys, batch.Reader, batch.Floors, batch.Revision));
@@ -138,6 +143,8 @@ internal sealed unsafe class FloorApplier(WriteBatch batch)
         var ranges = Split([keys.Key.ToArray(), end])
             .Select(range => keys.Contains(range.Start) ? Raise(range, target) : range);
         var table = Table.WithRanges(ranges, LastCompaction, compact);
+
+        // A purge can split the ranges of the floor table, whose size is limited. One that adds no range is allowed.
         if (table.IsTooLarge && table.Ranges.Length > Table.Ranges.Length)
         {
             return ApplyError.TooManyPurges;

@@ -63,6 +63,7 @@ internal static class LeaseApplier
             return new ApplyResult { Error = ApplyError.LeaseExists };
         }
 
+        // Lease ids can be reused. GrantRevision distinguishes this lease's key versions from an earlier lease's.
         lease = lease with { GrantRevision = batch.FeatureLevel >= Stamp.FirstLevel ? batch.Revision.Value : 0 };
         batch.Replace(batch.Tables.Leases.With(lease));
         batch.LeaseChanges.Granted.Add(lease.Id);

@@ -43,6 +43,7 @@ internal static unsafe class PutApplier
         var value = put.Value;
         if (put.IgnoreValue && record is not null)
         {
+            // `stored` was read before the transaction's writes, so it is stale if one of them changed the key.
             var isStoredCurrent = stored is not null && record->ModRevision <= batch.Revision.Value;
             value = isStoredCurrent ? stored : ReadStored(batch, put.Key);
         }

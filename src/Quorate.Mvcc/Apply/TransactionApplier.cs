@@ -18,6 +18,7 @@ internal static class TransactionApplier
             case CommitCommand commit:
                 return new CommitApplier(batch, commit).Apply();
             case ClaimCommand claim:
+                // The server may revoke other users' claims, but not those of a user with the root role.
                 var isByAdmin = batch.Tables.Auth.PermissionsOf(Encoding.UTF8.GetString(principal)).IsRoot;
                 return new ApplyResult { Error = Grant(batch, claim, index, isByAdmin) };
             case ReleaseCommand release:

@@ -129,6 +129,8 @@ internal struct TxnEvaluator(
             case CommandFormat.DeleteRange:
                 var delete = (DeleteRangeCommand)Decode(step);
                 var deleted = batch.DeleteRange(delete.Key.Span, delete.RangeEnd.Span);
+
+                // The trace is stored with a write id, so that the response can be rebuilt for a retry.
                 trace.Add(deleted);
                 if (!wantsResult)
                 {

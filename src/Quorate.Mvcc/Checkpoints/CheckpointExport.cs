@@ -37,6 +37,8 @@ internal sealed class CheckpointExport : IDisposable
         _checkpoint.Dispose();
     }
 
+    // Writes the next key versions, and returns false after the last segment file. It skips dead versions, which are
+    // compacted but still in their file.
     private bool WriteVersions(StateWriter writer, IBufferWriter<byte> target, int bytesMax)
     {
         var segments = _checkpoint.Root.Segments;

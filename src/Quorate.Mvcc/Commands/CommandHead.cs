@@ -93,6 +93,7 @@ public readonly record struct CommandHead(
         return TryReadParts(source, flags, out head, out principal);
     }
 
+    // Writes the header and returns its length. A nonzero Floor makes the id a write id rather than a request id.
     internal int Write(Span<byte> target, byte kind, in Stamp stamp = default)
     {
         var idFlag = Floor == 0 ? CommandFormat.RequestFlag : CommandFormat.WriteIdFlag;
@@ -139,6 +140,7 @@ public readonly record struct CommandHead(
             throw UnknownCommandException.HeadFlags(flags);
         }
 
+        // The stamp is the command's time and author. A malformed one has length 0.
         var at = CommandFormat.HeadBytes + StampOf(source).Length;
         var isStampMalformed = HasStamp(source) && at == CommandFormat.HeadBytes;
         if (isStampMalformed)
@@ -165,6 +167,7 @@ public readonly record struct CommandHead(
             at += length + sizeof(ulong);
         }
 
+        // Both kinds of id let apply recognize a retry. For a write id, these two fields are its slot and sequence.
         if ((flags & (CommandFormat.RequestFlag | CommandFormat.WriteIdFlag)) != 0)
         {
             if (source.Length < at + (2 * sizeof(ulong)))
@@ -190,6 +193,8 @@ public readonly record struct CommandHead(
         }
 
         // A write id ends with a nonzero floor, and cannot be combined with a request id.
+        // This floor is a log index from before the write was first sent, not a compact revision. Apply uses it to
+        // decide whether the result of an earlier attempt may have been evicted.
         var floor = BinaryPrimitives.TryReadUInt64LittleEndian(source[at..], out var read) ? read : 0;
         head = head with { Floor = floor };
         return head.Floor == 0 || HasRequestId(source) ? 0 : at + sizeof(ulong);

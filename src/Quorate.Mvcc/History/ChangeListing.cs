@@ -107,6 +107,7 @@ internal sealed class ChangeListing
                 continue;
             }
 
+            // A transaction may change a key several times. Only its final change is listed.
             var isOnEarlierPage = change.Key.SequenceCompareTo(_position.Key.Span) < 0;
             if (!isOnEarlierPage && ChangeSource.IsFinal(change) && (author.Length == 0 || change.Stamp.IsBy(author)))
             {

@@ -115,6 +115,7 @@ internal sealed class EditPlan
     private static HistoryFault? ForEach(IEnumerable<KeptVersion> versions, Func<KeptVersion, HistoryFault?> plan) =>
         versions.Select(plan).FirstOrDefault(static fault => fault is not null);
 
+    // Plans the writes that return the selected keys to their state at an earlier point in history.
     private HistoryFault? Revert(KeyEdit.Revert revert, long? resolved, long nowMs)
     {
         var scope = new EditScope(_view, revert.Keys, revert.Rules);
@@ -208,6 +209,8 @@ internal sealed class EditPlan
         return ForEach(pruneCandidates, existing => PruneKey(copy, existing));
     }
 
+    // Plans the copy or move of one key; null means planned or skipped. A key is "owned" if it belongs to a running
+    // program: it has a lease, or is in an Orleans membership table. By default, a bulk edit skips such keys.
     private HistoryFault? CopyKey(KeyEdit.Copy copy, KeptVersion source)
     {
         byte[] key = [.. copy.Destination.Span, .. source.Key[copy.Source.Length..]];
@@ -234,11 +237,14 @@ internal sealed class EditPlan
             return null;
         }
 
+        // A leased source gets here if the rules include leased keys, or the edit names a single key. The copy joins
+        // the source's lease and expires with it, so warn once.
         if (source.Lease != 0 && Warnings.Count == 0)
         {
             Warnings.Add(new(EditWarningKind.SharedLease, Key: key));
         }
 
+        // The commit must fail if either key changes after this plan was made.
         _reads.AddRange(new KeySpan(key), new KeySpan(source.Key.ToArray()));
         var writeFault = isUnchanged ? null : Write(pair);
         if (writeFault is not null)

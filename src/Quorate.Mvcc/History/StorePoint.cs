@@ -42,6 +42,7 @@ internal readonly record struct StorePoint(long? Revision, long? UnixMs, long? A
             return new(HistoryError.FutureTime) { NowMs = nowMs };
         }
 
+        // After the clock was set back, an age would be measured on a different clock than the stored timestamps.
         if (AgoMs > 0 && IsClockBehind(view.Root, nowMs))
         {
             return new(HistoryError.ClockBehind) { NowMs = nowMs };

@@ -54,6 +54,7 @@ internal readonly record struct VersionPair(KeptVersion? Before, KeptVersion? Af
             return false;
         }
 
+        // Only a value in a segment has a checksum. Row is 0 for one that is stored inline, after its key.
         var haveChecksums = before.Record->Row != 0 && after.Record->Row != 0;
         if (haveChecksums && before.Record->Checksum != after.Record->Checksum)
         {

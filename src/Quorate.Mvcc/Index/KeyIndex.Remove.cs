@@ -24,6 +24,7 @@ internal sealed unsafe partial class KeyIndex
     // Removes a key from a subtree. Returns the subtree's updated root, or null if the subtree is now empty.
     private IndexNode* RemoveUnder(IndexNode* node, ReadOnlySpan<byte> key)
     {
+        // Copy the node if readers of an older version of the tree can reach it.
         node = Own(node);
         if (IsLeaf(node))
         {

@@ -53,6 +53,7 @@ internal sealed unsafe partial class KeyIndex
         return node;
     }
 
+    // `isLast` marks the tree's rightmost leaf. If the leaf splits, `split` is the new sibling for its parent to add.
     private void UpsertInLeaf(
         IndexNode* leaf, ReadOnlySpan<byte> key, ulong value, bool isLast, ref Split split, out ulong before)
     {

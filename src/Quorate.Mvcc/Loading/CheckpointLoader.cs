@@ -51,6 +51,7 @@ internal sealed class CheckpointLoader : IDisposable
                 firstRevision = row.Version.ModRevision;
             }
 
+            // A dead version is compacted, but stays in the file until that is rewritten.
             if (!info.IsDead(ordinal))
             {
                 table.Add(row, firstRow + ordinal);

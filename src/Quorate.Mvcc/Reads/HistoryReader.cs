@@ -30,6 +30,7 @@ internal readonly struct HistoryReader(ReadView view)
             return null;
         }
 
+        // Correct the saved time, in case it came from a clock that was later set back.
         var floorMs = root.Tables.Clock.Cap(range.Floor, range.UnixMs);
         return floorMs <= unixMs ? range.Floor : null;
     }

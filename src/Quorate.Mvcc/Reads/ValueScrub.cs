@@ -23,6 +23,7 @@ internal sealed class ValueScrub(long first, long last)
     {
         if (view.Root.IsUnloaded)
         {
+            // The keys were dropped from memory while a snapshot is installed.
             return;
         }
 
@@ -44,6 +45,8 @@ internal sealed class ValueScrub(long first, long last)
                 Next = record->ModRevision;
                 _nextSubRevision = record->SubRevision + 1L;
                 read += Record.HeadBytes;
+
+                // Reading a value verifies its checksum. Compacted versions are skipped.
                 if (view.Root.Floors.Keeps(record))
                 {
                     read += values.Read(record).Length;

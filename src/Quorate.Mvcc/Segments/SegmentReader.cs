@@ -48,6 +48,7 @@ internal struct SegmentReader(int readAheadBytes) : IDisposable
 
         if (file.FindCopy(offset) is { } copy)
         {
+            // The stored value is known to be damaged, and this verified copy replaces it.
             return copy;
         }
 

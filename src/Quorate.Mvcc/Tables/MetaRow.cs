@@ -75,6 +75,8 @@ internal struct MetaRow
                 break;
             case RevisionsTag:
                 BinaryPrimitives.WriteInt64LittleEndian(value, Revision.Value);
+
+                // The format stores 0 for "never compacted" and -1 for "compacted at 0", the opposite of etcd's values.
                 BinaryPrimitives.WriteInt64LittleEndian(value[8..], SwapFirst(CompactRevision.Value));
                 break;
             case HashTag:
@@ -116,6 +118,7 @@ internal struct MetaRow
         TakeValue(tag, row[sizeof(ushort)..], levelKnown);
     }
 
+    // Decodes and validates one field. `levelKnown` is the highest feature level that this build supports.
     private void TakeValue(ushort tag, ReadOnlySpan<byte> value, uint levelKnown)
     {
         switch (tag)
@@ -142,6 +145,7 @@ internal struct MetaRow
                 RequireKnown(levelKnown);
                 break;
             case BumpMarkerTag:
+                // The revision that a restore with --bump-revision jumped to.
                 BumpMarker = BinaryPrimitives.ReadInt64LittleEndian(value);
                 Require(BumpMarker > 0 && BumpMarker <= Revision.Value, "has a bump marker up to the revision");
                 break;

@@ -31,6 +31,7 @@ internal readonly struct ApplyInputs
         }
     }
 
+    // Besides compares, two writes read a stored value: a put that keeps the value, and a counter adjustment.
     private static void Collect(Command? command, ref List<TxnCompare>? reads)
     {
         switch (command)

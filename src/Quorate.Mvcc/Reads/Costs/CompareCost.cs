@@ -74,6 +74,7 @@ internal unsafe struct CompareCost
         }
     }
 
+    // Counts the values that a compare must read. A different length or checksum decides equality without a read.
     private void AddRange(TxnCompare compare, in KvReader reader)
     {
         var checksum = StateFormat.Checksum(0, compare.Value.Span);

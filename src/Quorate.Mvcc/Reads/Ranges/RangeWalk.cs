@@ -134,6 +134,8 @@ internal unsafe ref struct RangeWalk(KvReader reader, RangeQuery query, long rev
         return false;
     }
 
+    // Passes one version to the sink, with its value only if the sink needs the bytes. Returns false if the limit is
+    // reached or the sink is full.
     private bool TryTake(Record* record)
     {
         if (_taken == _limit)
@@ -200,6 +202,8 @@ internal unsafe ref struct RangeWalk(KvReader reader, RangeQuery query, long rev
             if (!TryTake(record))
             {
                 _isCut = true;
+
+                // A result that was cut before sorting is not a prefix of the sorted range, so it cannot be resumed.
                 _cursor = query.CutsBeforeSorting ? [] : Record.Key(record).ToArray();
                 break;
             }
@@ -230,6 +234,8 @@ internal unsafe ref struct RangeWalk(KvReader reader, RangeQuery query, long rev
             }
 
             found.Add(record);
+
+            // Like etcd, apply the limit in key order if the query names a sort field but no direction.
             if (query.CutsBeforeSorting && found.Count == wanted)
             {
                 break;

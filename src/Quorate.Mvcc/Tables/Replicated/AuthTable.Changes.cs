@@ -132,6 +132,7 @@ internal sealed partial class AuthTable
             return ApplyError.UserNotFound;
         }
 
+        // The root role is built in, so it can be granted without being created.
         if (role != Root && Roles.Find(role) is null)
         {
             return ApplyError.RoleNotFound;
@@ -154,6 +155,7 @@ internal sealed partial class AuthTable
     {
         if (IsEnabled && name == Root && role == Root)
         {
+            // Authentication requires a root user with the root role; see Enable.
             return ApplyError.InvalidAuthManagement;
         }
 
@@ -277,6 +279,7 @@ internal sealed partial class AuthTable
             return ApplyError.AuthFailed;
         }
 
+        // The password was verified before this command was proposed, and may have changed since.
         if (user.PasswordRevision != issue.PasswordRevision || Tokens.Find(issue.Hash) is not null)
         {
             return ApplyError.AuthFailed;
