@@ -20,6 +20,7 @@ internal sealed class AlarmController(GroupContext context, ILogger logger)
     public void AddTo(
         Queue<ProposalRequest> proposals, ClusterVitals cluster, Vitals own, AlarmTable alarms, bool isExtraRound)
     {
+        // The alarm table does not show the commands in flight yet, so they would be proposed twice.
         if (_pending.Any)
         {
             return;
@@ -32,6 +33,7 @@ internal sealed class AlarmController(GroupContext context, ILogger logger)
             _pending.Add(proposals, new AlarmCommand(alarm, IsRaised: true, ClearsItself: true));
         }
 
+        // Clear an automatic alarm once its member has been removed, or its hashes match the others' again.
         foreach (var alarm in alarms.Alarms.Where(one => one.Kind == AlarmKind.Corrupt && alarms.ClearsItself(one)))
         {
             var member = new NodeId(alarm.MemberId);
@@ -41,6 +43,8 @@ internal sealed class AlarmController(GroupContext context, ILogger logger)
             }
         }
 
+        // A deadlock is a hash mismatch in which no hash can reach a quorum. Its duration is counted in regular rounds,
+        // which are evenly spaced.
         if (!isExtraRound)
         {
             WatchForDeadlock(alarms.StopsWrites ? null : cluster.FindDeadlock(own), proposals);

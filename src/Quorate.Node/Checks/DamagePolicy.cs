@@ -41,6 +41,7 @@ internal sealed class DamagePolicy(GroupContext context, CoreView core, ValueRep
         }
 
         // A leader with missing values cannot send a snapshot, so it transfers leadership if a peer may need one.
+        // A member is sound if its hashes match the others', and intact if it also has no missing values.
         var mayTransfer =
             _dispensableRounds == 0 && core.Leader == context.Self && context.Clock.Now >= _nextTransferTick;
         if (!mayTransfer || cluster.All.All(vitals => cluster.IsSound(vitals.Member)))

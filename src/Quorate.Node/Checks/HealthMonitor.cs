@@ -74,6 +74,7 @@ internal sealed class HealthMonitor(
     /// <summary>Records a peer's health report.</summary>
     public void OnVitals(Vitals vitals)
     {
+        // A peer that is running out of space may need a compaction or an alarm, so the leader runs a round at once.
         var before = VitalsOf(vitals.Member);
         var leads = core.Leader == context.Self;
         var isNewlyShortOfSpace = vitals.IsShortOfSpace && before is not { IsShortOfSpace: true };
@@ -121,6 +122,8 @@ internal sealed class HealthMonitor(
 
     private Vitals? VitalsOf(NodeId member) => _reports.Find(known => known.Vitals.Member == member).Vitals;
 
+    // Runs one round: compares this member's hashes with the peers' reports and sends its own report. Then a leader
+    // updates the alarms, and a corrupt member asks the host to discard its data once a quorum allows that.
     private void RunRoundIfDue(Queue<ProposalRequest> proposals)
     {
         var now = context.Clock.Now;

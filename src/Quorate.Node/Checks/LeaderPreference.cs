@@ -179,12 +179,14 @@ internal sealed class LeaderPreference(
             _leader = (leader, Now);
         }
 
+        // The hold suspends automatic transfers, so that they do not undo an operator's transfer to this member.
         if (leader != context.Self || Now - _hold.Since >= Ticks(HoldElections))
         {
             _hold.IsActive = false;
         }
     }
 
+    // Whether this leader could transfer leadership to the peer now. Ticks(n) is n election timeouts.
     private bool IsEligible(Candidate peer)
     {
         if (!Leads || peer.Report is not { IsReady: true } report)

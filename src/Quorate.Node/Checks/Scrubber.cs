@@ -142,6 +142,8 @@ internal sealed class Scrubber : IDisposable
     /// <summary>Closes the files being scanned. Do not call <see cref="Step"/> afterwards.</summary>
     public void Dispose() => Array.ForEach(_walks, static walk => walk.Steps.Dispose());
 
+    // Verifies the records once per scrub period, and saves its position so that a restart can resume the pass. It ends
+    // for good if records have changed in memory, which means that this member is corrupt.
     private IEnumerator<long> WalkRecords()
     {
         // The scrub period in which the last pass ended; null if a pass is unfinished or none has run.

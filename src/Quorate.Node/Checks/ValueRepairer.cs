@@ -135,6 +135,8 @@ internal sealed class ValueRepairer(
         return [.. members.Distinct().Where(id => id != context.Self).OrderBy(id => id != _lastSource)];
     }
 
+    // One pass over the damaged files. Fetched copies stay in memory until a checkpoint rewrites their file. If a value
+    // can be repaired only by copying a peer's whole state, DamagePolicy decides when to do that.
     private IEnumerable<bool> RepairAll()
     {
         var memoryBytes = 0L;
@@ -294,6 +296,7 @@ internal sealed class ValueRepairer(
         }
     }
 
+    // Records that this pass found no copy of a value. It counts as lost only if no member may still have one.
     private void GiveUp(SegmentFaults file, Search search)
     {
         var value = search.Value;

@@ -41,6 +41,7 @@ internal sealed record ClusterHealth(
                 stalled.Add(new StalledMember(member.Id, cause.Value));
             }
 
+            // A member that is slow, or cannot forward requests, still stores entries and so counts toward a quorum.
             if (cause is null or StallCause.Forwarding or StallCause.Slow)
             {
                 working.Add(member.Id);

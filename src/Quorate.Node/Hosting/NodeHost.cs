@@ -239,6 +239,7 @@ public sealed partial class NodeHost : IHostedMember, IDisposable
         }
     }
 
+    // Schedules an identity change, provided that the node has no data. The waiter gets the outcome.
     private void Become(IdentityStep step, bool isAlreadyDone, IChangeWaiter waiter)
     {
         ArgumentNullException.ThrowIfNull(waiter);

@@ -139,6 +139,8 @@ internal sealed class LeaseExpirer(LeaseClock clock) : IProposalWaiter
         }
     }
 
+    // Adds a revoke command for each expired lease, and requeues those that were renewed. The command names the last
+    // renewal, so that it has no effect if a later one is applied first.
     private void ExpireDue(LeaseTable leases, LeaseCheckpoints checkpoints, long stampMs, List<byte[]> commands)
     {
         var nowMs = clock.NowMs;

@@ -207,6 +207,8 @@ internal sealed class ApplyLoop : IApplySink, IDisposable
         _state.Dispose();
     }
 
+    // Does one step of the most urgent work: a snapshot installation, overdue compaction, a checkpoint, then the queue.
+    // Returns false if there was nothing to do.
     private bool PumpOne()
     {
         if (_installer is { } installer)
@@ -229,6 +231,7 @@ internal sealed class ApplyLoop : IApplySink, IDisposable
             return true;
         }
 
+        // Throttling means that too many unflushed values are in memory, so entries must wait for a checkpoint.
         if (_checkpoints.IsThrottling || !TryDequeue(out var work))
         {
             return StepCompaction();
@@ -239,6 +242,8 @@ internal sealed class ApplyLoop : IApplySink, IDisposable
             Invariant.Holds(snapshot.Last.Index >= _skippedUpTo, "what was passed over is in the snapshot that comes");
             _skippedUpTo = LogIndex.Zero;
             _installer = _snapshots.BeginInstall(snapshot);
+
+            // Unload a large state first, so that memory never holds both it and the snapshot.
             if (_state.Machine.Stats.NativeBytes >= _context.Options.UnloadBeforeInstallBytes)
             {
                 _state.Replace(_state.Machine.WithoutKeys());
@@ -252,6 +257,8 @@ internal sealed class ApplyLoop : IApplySink, IDisposable
         return true;
     }
 
+    // A stalled batch is one that stopped at a damaged value. Entries are applied in order, so it blocks the queue
+    // between its retries.
     private bool TryDequeue(out ApplyWork work)
     {
         lock (_gate)
@@ -293,6 +300,8 @@ internal sealed class ApplyLoop : IApplySink, IDisposable
         return worked;
     }
 
+    // Applies a batch, then notifies the proposals, reads and watchers that wait for it. An entry that needs a damaged
+    // value is rolled back, and is retried later with the rest of the batch.
     private void Apply(ApplyBatch batch)
     {
         var began = _context.Metrics.Now;

@@ -19,6 +19,8 @@ internal sealed partial class NodeLoop
         }
     }
 
+    // Each case is described in NodeInput. The Range cases end a WAL read for a follower, which later appends to that
+    // follower wait for.
     private void Take(NodeInput input)
     {
         switch (input)

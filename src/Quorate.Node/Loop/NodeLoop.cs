@@ -129,6 +129,7 @@ internal sealed partial class NodeLoop
         }
     }
 
+    // Advances every timer by this turn's ticks, then runs the periodic work once.
     private void TakeTicks()
     {
         for (var i = 0; i < _turn.Ticks; i++)
@@ -157,11 +158,16 @@ internal sealed partial class NodeLoop
         }
 
         _entries.Tick(_context.Clock.Now);
-        MeasureLines();
+        ReportPeerLatency();
         _ = TryCommitWithoutSpace();
         _requests.Tick();
+
+        // The cluster clock expires the peers' clock reports by ticks, so a pause must not count there either. _own
+        // creates the internal proposals, such as lease expiries.
         _own.TickClock(linkTicks);
         _own.AddTo(_turn.Proposals);
+
+        // A corrupt member no longer participates in Raft, but must still report its health and request its repair.
         if (_membership.TakesPart || _health.Corruption is not null)
         {
             _health.Tick(_turn.Proposals);
@@ -185,19 +191,20 @@ internal sealed partial class NodeLoop
         }
     }
 
-    private void MeasureLines()
+    // Tells the core which links have high latency, so that it pipelines appends and reads on them instead of batching.
+    private void ReportPeerLatency()
     {
         if (_core.Leader != _context.Self)
         {
-            MeasureLines([_core.Leader]);
+            ReportPeerLatency([_core.Leader]);
             return;
         }
 
-        MeasureLines(_core.Config.Config.Voters);
-        MeasureLines(_core.Config.Config.Learners);
+        ReportPeerLatency(_core.Config.Config.Voters);
+        ReportPeerLatency(_core.Config.Config.Learners);
     }
 
-    private void MeasureLines(ReadOnlySpan<NodeId> peers)
+    private void ReportPeerLatency(ReadOnlySpan<NodeId> peers)
     {
         foreach (var peer in peers)
         {
@@ -223,6 +230,8 @@ internal sealed partial class NodeLoop
         }
     }
 
+    // Handles one peer message. A member that does not participate in Raft still reads health reports, because a
+    // corrupt one learns from them when it may repair itself.
     private void TakeFrame(ArrivedFrame frame)
     {
         var body = frame.Body.Span;
@@ -240,11 +249,13 @@ internal sealed partial class NodeLoop
         }
         else if (arrived.Message is Message.AppendRequest && _deferred.MustDefer)
         {
+            // Apply is far behind, and a late response slows the leader down. The queue keeps the frame's buffer.
             _deferred.Defer(frame);
             return;
         }
         else if (frame.IsRejected)
         {
+            // These proposals arrived while the inbox was full, so their payloads were dropped.
             _core.RefuseForwards((Message.ForwardedProposals)arrived.Message);
         }
         else
@@ -255,6 +266,8 @@ internal sealed partial class NodeLoop
         frame.Return();
     }
 
+    // Passes a message to the core. The core keeps only the headers of the entries that it appends (`taken`), so their
+    // bytes are stored here.
     private void Step(in PeerMessage arrived)
     {
         var taken = _core.Step(arrived.Message);

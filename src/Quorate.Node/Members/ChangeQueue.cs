@@ -256,6 +256,8 @@ internal sealed class ChangeQueue
         }
     }
 
+    // Advances one change, and returns the configuration to propose, if any. Asker is the member whose caller requested
+    // it, and only that member forwards it. Waits holds the latest reason for a delay, to report at the deadline.
     private ClusterConfig? StepOne(PendingChange pending)
     {
         if (pending.Ticket is { IsCompleted: true })
@@ -282,6 +284,7 @@ internal sealed class ChangeQueue
         return null;
     }
 
+    // Sends a local caller's change to the leader. It stays queued while there is no leader or it cannot be sent yet.
     private void Forward(PendingChange pending)
     {
         if (_context.Identity.ClusterId == UInt128.Zero)

@@ -124,6 +124,8 @@ internal sealed class MemberChanger(UInt128 cluster, ClusterConfig config)
         return Reject(ChangeRefusal.NoSuchMember, $"member {id} not found; the members are {_roster}");
     }
 
+    // Plans to add the node that responded to the probe (`found`) as a learner. `replaces` is the member that it will
+    // replace, if any, whose name and URLs it may reuse.
     private ChangePlan PlanAdd(
         string name, IReadOnlyList<string> urls, bool staysLearner, NodeId replaces, PeerHello found, NodeId newId)
     {
@@ -279,6 +281,8 @@ internal sealed class MemberChanger(UInt128 cluster, ClusterConfig config)
         return Take(_roster.With(announced), newId);
     }
 
+    // Plans a change of peer URLs. `found` is the node that responded there, or null if they were not probed. If it is
+    // another node, the change is always rejected, and the remaining checks only choose the error.
     private ChangePlan PlanUpdate(MemberInfo member, IReadOnlyList<string> urls, PeerHello? found)
     {
         if (found is null || IsThatMember(found, member))

@@ -253,7 +253,7 @@ internal sealed class Membership
             _isWithdrawn ? status with { Role = RaftRole.Follower, Leader = NodeId.None, Followers = [] } : status);
     }
 
-    /// <summary>Rejects a request that was still queued when the node stopped.</summary>
+    /// <summary>Rejects a queued request, because the node has stopped or does not participate in Raft.</summary>
     public void Reject(NodeInput input)
     {
         switch (input)
@@ -363,6 +363,8 @@ internal sealed class Membership
         var roster = Roster.Of(config.Config);
         _membership.Roster = roster;
         _context.Facts.Members = roster.Members;
+
+        // A silent member was removed and has disconnected from its peers for good.
         if (!_isSilent)
         {
             Reach(roster);
@@ -391,6 +393,7 @@ internal sealed class Membership
     // for if the log holds only the initial configuration.
     private void NoteApplied() => _hasApplied |= _core.IsIdle || _core.Last.Index <= LogIndex.Zero.Next;
 
+    // Computes the state that peers see in the handshake, which decides whether another cluster may add this node.
     private NodeState ComputeState()
     {
         if (_context.Identity.ClusterId == UInt128.Zero)

@@ -145,6 +145,8 @@ internal sealed class ClusterClock(NodeId self, TimeProvider? time, ILogger logg
         LogSkew(skewMs, ticks);
     }
 
+    // Recomputes the cluster time. A vote is one voter's clock offset. Once a majority has agreed on a time, it is
+    // established, and stays in use while too few voters report.
     private void Update()
     {
         if (_config is null)

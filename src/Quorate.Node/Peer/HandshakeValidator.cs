@@ -122,6 +122,8 @@ internal static class HandshakeValidator
     private static bool IsExpectedUnderNewId(PeerHello own, PeerHello other) =>
         own.State == NodeState.FirstStart && other.Expected != own.Member;
 
+    // Checks that each side is the member that the other expects, with the data directory recorded for it. A member
+    // with another or a rolled-back directory may have forgotten its votes and acknowledged entries.
     private static HandshakeRejection? CheckIdentity(
         PeerHello own, PeerHello other, UInt128? knownDirectory, bool isRemoved)
     {

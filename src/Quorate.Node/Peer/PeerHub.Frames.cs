@@ -30,10 +30,16 @@ public sealed partial class PeerHub
         return sink;
     }
 
-    /// <summary>Delivers a frame to its Raft group. Returns false if the frame is malformed.</summary>
+    /// <summary>
+    /// Delivers a frame to its Raft group. Returns false if a snapshot chunk, a membership change or the response to
+    /// either is malformed. Other frames are passed on undecoded, and return true even if the group drops them.
+    /// </summary>
     internal bool TryDeliver(PeerSession session, IGroupSink sink, PeerFrameKind kind, ReadOnlySpan<byte> body)
     {
         var from = session.Hello!.Member;
+
+        // Record the term and index that the peer reports as durable. If it reports less in a later handshake, it has
+        // lost data.
         if (PeerCodec.PeekPromise(body) is { } durable)
         {
             session.Heard!.Note(new Promise(PeerFrame.GroupOf(body), durable));

@@ -61,6 +61,7 @@ public sealed partial class PeerHub
             return new HandshakeRejection(RefusedBecause.ForeignCluster, cause);
         }
 
+        // The peer's cluster has added this node. The node must take its new identity before a handshake can succeed.
         if (rejection is { Because: RefusedBecause.Joining })
         {
             Sink.Invited(new Invitation(hello.ClusterId, hello.Expected, hello.ExpectedName)
@@ -248,6 +249,7 @@ public sealed partial class PeerHub
 
             // The peer may restart and forget this process, so it must stay away by itself. Only a peer that we have
             // dialed is believed, because a caller may be a copy too.
+            // A twin is a second running process with the same member identity.
             case RefusedBecause.Twin when byPeer && session.IsDialed:
                 _twinConflict = new IdentityConflict("twin", rejection.Words);
                 Close();

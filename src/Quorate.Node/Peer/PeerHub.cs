@@ -412,6 +412,8 @@ public sealed partial class PeerHub
         }
     }
 
+    // Advances a peer's redial timer, and returns a session for the caller to connect if one is due. Each failure moves
+    // on to the peer's next address.
     private PeerSession? DialIfDue(PeerLink link)
     {
         lock (_gate)

@@ -142,6 +142,8 @@ internal sealed class PeerSession : IPeerConnectionHandler
     public int Received(ReadOnlySpan<byte> bytes)
     {
         _hasReceived = true;
+
+        // This is an HTTP client that was already pointed to the client port. Discard the rest of its request.
         if (_phase == Phase.Redirected)
         {
             return bytes.Length;
@@ -302,6 +304,8 @@ internal sealed class PeerSession : IPeerConnectionHandler
         }
     }
 
+    // The first half of the handshake: validates the peer's identity, then sends Accept with our durable term and
+    // index. The dialing side has already sent its Hello. An inquiry only asks which node is at an address.
     private void OnHello(ReadOnlySpan<byte> body)
     {
         if (!PeerHello.TryRead(body, out var hello))
@@ -350,6 +354,8 @@ internal sealed class PeerSession : IPeerConnectionHandler
         End("the connection was only a probe");
     }
 
+    // The second half of the handshake. The peer reports its durable term and index (its promises), and is rejected if
+    // they are lower than it reported before, because it has then lost data.
     private void OnAccept(ReadOnlySpan<byte> body)
     {
         if (!Promises.TryReadAccept(body, out var reported))
@@ -418,6 +424,7 @@ internal sealed class PeerSession : IPeerConnectionHandler
         }
         else if (probe is { IsEcho: true, IsChallenge: true })
         {
+            // A challenge tests whether this peer still runs while another process claims to be the same member.
             _hub.OnChallengeEchoed(this, probe);
         }
         else if (probe.IsEcho && _options.Stopwatch?.GetElapsedTime(probe.Timestamp) is { Ticks: >= 0 } elapsed)

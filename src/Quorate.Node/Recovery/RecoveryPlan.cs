@@ -229,6 +229,7 @@ public sealed class RecoveryPlan
         voters.ToArray().Count(voter => _all.Any(survey => survey.Identity.Member == voter && IsTrusted(survey)))
         > voters.Length / 2;
 
+    // Lists the warnings for the operator: why the recovered log may lack acknowledged writes, or keep failed ones.
     private IEnumerable<string> ComputeDoubts()
     {
         foreach (var member in NotSurveyed.Where(member => !member.IsAnnounced))

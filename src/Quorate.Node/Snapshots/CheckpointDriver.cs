@@ -140,6 +140,8 @@ internal sealed class CheckpointDriver(
         }
 
         _isCheckDue = false;
+
+        // Free the discarded memory chunks and segment files whose readers have finished.
         if (machine.Table.HasRetired)
         {
             machine.Sweep();

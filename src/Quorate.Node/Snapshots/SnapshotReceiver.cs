@@ -103,6 +103,7 @@ internal sealed class SnapshotReceiver(
 
         if (_import is null || chunk.Transfer != _current)
         {
+            // Only a first chunk can begin a transfer, and not if a later leader's transfer is in progress.
             if (!TryBegin(chunk))
             {
                 link.Send(chunk.From, new SnapshotAck(chunk.Transfer, 0, SnapshotAckStatus.Continue));

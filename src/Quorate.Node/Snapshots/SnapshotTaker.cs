@@ -77,6 +77,8 @@ internal sealed class SnapshotTaker(
         _isWanted |= space.TakeCheckpointRequest();
         _isWanted |= eraser.Tick() && !IsUnderWay;
         _pacer.IsUrgent = space.Pressure != DiskPressure.None || state.IsMemoryLow;
+
+        // Retry a failed checkpoint early if disk space has been freed, or a compaction may have made it smaller.
         var isBackingOff = !_backOff.IsOver || !MayRewrite;
         if (isBackingOff && !IsUnderWay && MayFitNow())
         {
@@ -167,6 +169,7 @@ internal sealed class SnapshotTaker(
 
     private void OnOutOfSpace(DiskFullException full)
     {
+        // A retry can succeed at once if the ballast, a file that reserves space for checkpoints, could be released.
         var mayRetryAtOnce = space.OnCheckpointOutOfSpace();
         if (mayRetryAtOnce)
         {

@@ -191,6 +191,8 @@ internal sealed class DiskSpace(
             || wal.WrittenBytes - last.WalBytes >= _options.SegmentBytes / MeasuresPerWalSegment;
     }
 
+    // Measures the disk, then resizes the ballast and limits the WAL's growth. Headroom is the space that remains after
+    // a full-size ballast, the data that checkpoints have yet to write (`pending`) and the reserve.
     private void Update()
     {
         _measured = (Now, wal.WrittenBytes);

@@ -68,6 +68,8 @@ internal sealed class MemoryMonitor(MemberOptions options, long? limitBytes, ILo
             return;
         }
 
+        // "High" only logs a warning, and "short" stops puts. Each ends at a lower level (Relief) than it begins. The
+        // extended threshold lets a put through after a large delete, whose tombstones only a later write can free.
         var usual = ComputeUsualAlarmBytes(limit);
         var wasHigh = _isHigh;
         var wasShort = IsShort;

@@ -77,6 +77,8 @@ internal sealed class SpaceExecutor(GroupContext context, ILogger logger)
         long? Search() => CompactionSearch.Find(view, compact.Account, compact.UpTo, compact.Amount);
     }
 
+    // Proposes a compaction of one policy's prefix (an account), or of all keys if the account is negative. The latter
+    // first releases the pins with which open transactions keep older revisions readable.
     private void Compact(SpaceAction.Compact compact, long revision, ReadView view, Queue<ProposalRequest> proposals)
     {
         var prefix = compact.Account < 0 ? null : view.Root.Tables.Policies.Prefixes[compact.Account].Prefix;

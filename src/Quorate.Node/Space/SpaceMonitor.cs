@@ -162,6 +162,8 @@ internal sealed class SpaceMonitor(
             CompactsEarly = !cluster.All.Any(static report => report.HasSetRetention),
         };
         _hasGrownByPuts = !view.Alarms.StopsPuts && HasGrownByPuts(size, live);
+
+        // A compaction frees memory and disk only later. Until it has settled, their use must not cause another one.
         var settledTick = now + (SettlingElections * elections);
         if (root.Floors != _diskSettling.Floors)
         {

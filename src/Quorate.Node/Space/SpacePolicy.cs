@@ -157,6 +157,8 @@ internal static class SpacePolicy
         return Relieve(budget, amount, new Shortage(Resource.Quota, usage.SmallestQuota));
     }
 
+    // Chooses the compaction that makes room for a write in its account, which is a prefix with its own share of the
+    // space. Returns null if the write fits or will be rejected. Relieve may discard the history of other keys.
     private static Compact? ForWriteOverShare(SpaceBudget budget, SpaceRequest write, int account)
     {
         var shares = budget.Of(write.Resource);
@@ -183,6 +185,7 @@ internal static class SpacePolicy
         return null;
     }
 
+    // Yields a compaction for each resource that is running low, and null for one that needs none.
     private static IEnumerable<Compact?> ForResources(SpaceUsage usage)
     {
         var budget = usage.Budget;
@@ -199,6 +202,7 @@ internal static class SpacePolicy
             yield return needed ?? ForResource(budget, ResourceUse.OfQuota(budget), usage.SmallestQuota);
         }
 
+        // A member of an earlier release asks the leader to compact, and does not say which resource it lacks.
         if (usage is { Leads: true, Asking: { } asking } && budget.Storage.FreeableBytes > 0)
         {
             var amount = new HistoryAmount(Least: 1, Most: budget.Storage.FreeableBytes / RequestedShare);
@@ -334,6 +338,8 @@ internal static class SpacePolicy
         return new Compact(Unlimited, Math.Min(upTo, usage.LongExpiredRevision), HistoryAmount.All);
     }
 
+    // Raises and clears NOSPACE. An alarm for memory or disk clears itself, but an operator must disarm one for the
+    // quota, as in etcd.
     private static IEnumerable<SetAlarm> ForAlarms(SpaceUsage usage)
     {
         var cluster = usage.Cluster;

@@ -235,6 +235,7 @@ internal static class NodeStarter
         }
     }
 
+    // Allows etcd's --force-new-cluster only if it would remove no member from the latest stored configuration.
     private static void RejectForcedSplit(MemberOptions options, DataDirectory directory)
     {
         if (!options.ForcesNewCluster)
@@ -267,6 +268,7 @@ internal static class NodeStarter
         }
     }
 
+    // --initial-cluster applies only to a bootstrap. Logs when it does not describe the existing data directory.
     private static void LogIgnoredList(MemberOptions options, MemberSeams seams, Recovered recovered)
     {
         var path = recovered.Directory.Path;

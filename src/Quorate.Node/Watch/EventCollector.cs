@@ -41,6 +41,8 @@ internal sealed class EventCollector(int bytesMax)
         var records = 0;
         var bytes = 0L;
         var deliveries = 0L;
+
+        // The most events that any one watcher has collected whose values must still be read from disk.
         var cold = 0;
         while (changes.MoveNext() && changes.Revision <= last)
         {

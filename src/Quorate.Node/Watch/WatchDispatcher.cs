@@ -277,6 +277,7 @@ internal sealed class WatchDispatcher(int batchBytesMax, Action<Watcher> remove,
         }
     }
 
+    // Reads and delivers the next events of one watcher from the catch-up queue, then decides where it goes next.
     private void CatchUp(Watcher watcher, ReadView latest, ref int budget)
     {
         // If the revision is compacted only for other keys, the watcher cannot join a scan, which needs all of them.
@@ -314,6 +315,8 @@ internal sealed class WatchDispatcher(int batchBytesMax, Action<Watcher> remove,
     // Returns null if the watcher should join the shared scan instead.
     private ChangeReader? OpenChanges(Watcher watcher, ReadView view, long oldest, bool hasGaps, ref int budget)
     {
+        // A watcher is sparse if most changes are outside its key range, so that the key index is the cheaper way. The
+        // history has gaps if other keys are compacted further, which rules out the shared scan.
         if (!watcher.IsSparse)
         {
             return ChangeReader.OfLog(view, watcher.Next, oldest);

@@ -319,6 +319,7 @@ public sealed class WatchHub
         _arrivedViews.Add((view, expiresAt));
     }
 
+    // Runs the queued requests and one delivery step on the latest view. Returns whether there was any work.
     private bool PumpOne()
     {
         ReadView view;
