@@ -140,6 +140,7 @@ internal sealed record CallFault(QuorateErrorReason Reason, bool IsNotDone, bool
     /// <summary>Classifies the error of an attempt.</summary>
     public static CallFault Of(RpcException cause)
     {
+        // Quorate names the error in a gRPC trailer. Without one, look up the message in the table of known errors.
         if (TrailerOf(cause) is { } trailer)
         {
             return OfTrailer(trailer, cause);

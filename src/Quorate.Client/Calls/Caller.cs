@@ -70,6 +70,8 @@ internal sealed class Caller(EndpointPool endpoints, LeaderFinder leader, Quorat
         CancellationToken cancellationToken) => _telemetry.ObserveAsync<TWhat, T>(
         observed => AskAnyAsync(attempt, what, isIdempotent, logsIn, observed, cancellationToken));
 
+    // The retry loop. A refresh replaces a rejected token or a write id that the server has forgotten, and retries at
+    // the same endpoint. Tries decides about all other failures. "In doubt" means that a write may have been applied.
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     private async ValueTask<Answered<T>> AskAnyAsync<TWhat, T>(
         Func<Endpoint, TWhat, CallOptions, Task<T>> attempt, TWhat what, bool isIdempotent, bool logsIn,
@@ -147,6 +149,8 @@ internal sealed class Caller(EndpointPool endpoints, LeaderFinder leader, Quorat
                 endpoint.Detector?.OnCallEnded();
             }
 
+            // An edit (such as a revert) has a request id, by which the server detects a retry as it would by a write
+            // id.
             var isEdit = what is Protocol.V1.EditOptions;
             tries ??= new Tries(endpoints, options, isIdempotent, startedAt) { IsPlannedAgain = isEdit };
             var hasWriteId = isEdit || write is { HasId: true };

@@ -86,6 +86,9 @@ internal sealed class FirstResponseStream(
             if (_hasResponse && !Interlocked.Exchange(ref _isClosed, true))
             {
                 onClosed();
+
+                // HTTP/2 connections are long-lived. After one is lost, TlsDiagnosis does not blame resets on TLS for a
+                // while.
                 if (isHttp2)
                 {
                     traffic.OnConnectionLost();
@@ -96,6 +99,7 @@ internal sealed class FirstResponseStream(
         base.Dispose(disposing);
     }
 
+    // Reads the first bytes, which show whether the server speaks the expected protocol.
     private async ValueTask<int> ReadFirstAsync(Memory<byte> buffer, CancellationToken cancellationToken)
     {
         var count = await inner.ReadAsync(buffer, cancellationToken).ConfigureAwait(false);
@@ -116,6 +120,8 @@ internal sealed class FirstResponseStream(
             _hasResponse = true;
             traffic.OnRead();
             onResponse();
+
+            // An HTTP/2 server sends SETTINGS before it handles a request, so this wait measures the network.
             if (isHttp2)
             {
                 traffic.OnHandshake(_openedAt);

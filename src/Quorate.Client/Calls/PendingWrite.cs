@@ -25,6 +25,7 @@ internal abstract class PendingWrite(WriteIds ids, long startedAt) : IDisposable
     /// <exception cref="RpcException">The attempt must not be sent.</exception>
     public async ValueTask<CallOptions> PrepareAsync(Endpoint endpoint, CallOptions limits, bool isInDoubt)
     {
+        // "In doubt" means that an earlier attempt may have been applied, so this one must carry the same id.
         if (isInDoubt)
         {
             // Check before resending: another cluster, or a server that ignores write ids, would apply the write again.
@@ -45,6 +46,8 @@ internal abstract class PendingWrite(WriteIds ids, long startedAt) : IDisposable
             return limits;
         }
 
+        // A slot is an entry in the server's deduplication table, and serves one write at a time. The floor is a log
+        // index from before the first attempt, by which the server detects that it may have forgotten the write.
         _slot ??= await ids.TakeAsync(limits).ConfigureAwait(false);
         return limits.WithHeaders(
             [.. limits.Headers!, new(Header, $"{_slot.Id:x16}{_slot.Sequence:x16}{_support!.Floor:x16}")]);

@@ -58,6 +58,8 @@ internal sealed class Tries(EndpointPool endpoints, QuorateClientOptions options
         var isFinalRejection = !fault.IsTransient && fault.IsNotDone;
         var next = isFinalRejection ? failed : endpoints.After(failed);
         TrackUnconfirmed(fault, failed);
+
+        // If an attempt may have been applied, only a write id keeps a retry from applying it twice.
         var cannotResend = IsInDoubt && (!hasWriteId || endpoints.Closed.IsCancellationRequested);
         if (!fault.IsTransient || cannotResend)
         {
@@ -73,10 +75,12 @@ internal sealed class Tries(EndpointPool endpoints, QuorateClientOptions options
             throw Fail(_error.Reason == QuorateErrorReason.TlsHandshakeFailed ? _error : fault.ToException(failed));
         }
 
-        // Report a slow lookup before the deadline interrupts an attempt, which would hide that nothing was sent.
+        // Report a slow DNS lookup before the deadline interrupts an attempt, which would hide that nothing was sent.
         _awaitsLookup |= fault.IsLookupPending;
         var isLookupTooSlow =
             fault.IsLookupPending && _failures >= endpoints.Count && Left <= options.Dialer.LookupWait + _pause;
+
+        // A credentials callback that keeps failing is more likely misconfigured than briefly unavailable.
         var isCallbackBroken =
             fault.Reason == QuorateErrorReason.Unauthenticated && !IsInDoubt && Elapsed >= CallbackRetryMax;
         if (isLookupTooSlow || isCallbackBroken)
@@ -93,6 +97,8 @@ internal sealed class Tries(EndpointPool endpoints, QuorateClientOptions options
             }
 
             await Task.Delay(_pause, cancellationToken).ConfigureAwait(false);
+
+            // An endpoint whose DNS lookup is pending has not been tried yet, so do not back off further.
             if (!_awaitsLookup)
             {
                 _pause = _pause < PauseMax / 2 ? 2 * _pause : PauseMax;

@@ -144,6 +144,8 @@ internal sealed class Outages(IHostedMember member, MemberOptions settings, Func
         $"to add it to a cluster, run `{TypedCommand.Add(name, settings.AdvertisePeerUrls)}` against a member, or "
             + $"`{TypedCommand.Replace("OLD", settings.AdvertisePeerUrls, name)}` to replace a lost member";
 
+    // Explains why bootstrap has not finished. Away lists the peers that this node cannot connect to, and IsByPeer
+    // means that the peer rejected the handshake.
     private Outage AtFirstStart(MemberStatus status)
     {
         if (status.Away.Any(static away => away is { Refused: RefusedBecause.Removed, IsByPeer: true }))

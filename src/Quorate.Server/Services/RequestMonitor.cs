@@ -66,6 +66,8 @@ internal sealed class RequestMonitor(
         var caller = options.Caller;
         var keys = Privilege.FirstKeysOf(command);
         OnKeys(caller, keys);
+
+        // The state machine enforces a prefix's limits, so this rejection is the result of an applied entry.
         if (outcome is { IsDone: true, Result.Error: ApplyError.LimitExceeded })
         {
             rejections.Count(caller, Failures.Of(outcome)!);
@@ -200,9 +202,12 @@ internal sealed class RequestMonitor(
         ];
     }
 
+    // Reports a request's phases as trace spans, and logs it as slow unless `logAs`, its description, is null.
     private void Report(string? logAs, Caller caller, Step[] steps, Failure? rejected)
     {
         var whole = steps[0] with { Ended = steps[^1].Ended };
+
+        // The longest fsync during the first phase (commit or read index) shows whether the local disk was slow.
         if (member.Metrics.Timeline.FindLongestSync(steps[0].Began, steps[0].Ended) is var (began, ended))
         {
             steps = [.. steps, new Step("longest sync meanwhile", began, ended) { Label = "longest fsync" }];

@@ -37,6 +37,8 @@ internal sealed class TlsDiagnosis(EndpointAddress address, QuorateClientOptions
         var failure = CallFault.Find<TlsFailure>(fault.TransportError);
         var isHttpWrite = fault is HttpFault { IsWrite: true };
         var mayProbe = address.IsTls || (mayProbePlaintext && !isHttpWrite);
+
+        // IsReconnecting means that a working connection broke recently, which makes a reset likelier than a TLS error.
         var isUnexplainedSilence =
             failure is null && CallFault.Find<NoResponseException>(fault.TransportError) is not null && !IsReconnecting;
         if (isUnexplainedSilence && mayProbe)

@@ -44,6 +44,8 @@ internal sealed partial class TlsHandshake(EndpointAddress address, TlsSettings 
                 throw;
             }
 
+            // AcceptServer sets this if the client rejected the server. A TLS alert means that the server rejected the
+            // client.
             if (_rejection is not null)
             {
                 throw new TlsFailure(_rejection);

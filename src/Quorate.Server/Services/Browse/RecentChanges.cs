@@ -47,6 +47,8 @@ internal static class RecentChanges
         }
 
         var page = Collect(view, scope, reader);
+
+        // If the start was moved forward above, the changes before it are missing.
         return page with { IsComplete = page.IsComplete && from == after + 1 };
     }
 

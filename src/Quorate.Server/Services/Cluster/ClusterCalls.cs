@@ -58,6 +58,7 @@ internal sealed class ClusterCalls(
             return denial;
         }
 
+        // A move is an address change. It skips the catch-up unless another member is known to be the leader.
         if (isMove && !FollowsAnother)
         {
             return null;

@@ -41,11 +41,13 @@ internal sealed class ReconfigCalls(
             return invalid;
         }
 
+        // With --strict-reconfig-check, a majority of the voters must still be connected after the change.
         if (limits.StrictReconfigCheck && ReconfigRules.CheckGrowth(member.Status, isLearner) is { } unsafeGrowth)
         {
             return unsafeGrowth;
         }
 
+        // The number of learners is limited.
         if (isLearner)
         {
             var listed = await ListAsync(options);

@@ -91,6 +91,8 @@ internal sealed class EditCalls(KvCalls kv, HistoryCalls history)
                 continue;
             }
 
+            // If the next plan is the same, the conflict was irrelevant, and EditAttempts narrows what the commit
+            // checks.
             attempts.Conflict = error.Result?.Conflict;
             var isOutdated = error.Code == FailureCode.LeaseNotFound
                 || error.Result?.Error is ApplyError.Conflict or ApplyError.BaseCompacted;
@@ -158,6 +160,8 @@ internal sealed class EditCalls(KvCalls kv, HistoryCalls history)
     private EditPlan CreatePlan(ReadView view, KeyEdit edit, ReadOnlyMemory<byte> preview, EditAttempts? attempts) =>
         EditPlan.Create(view, edit, history.NowMs, preview, attempts, key => OrleansKeys.IsMembership(key, view));
 
+    // Plans one attempt, or returns the stored result if this request was already applied. The values are not copied
+    // yet: HistoryRead first reserves the memory that the PendingCopy asks for, and then runs it.
     private Outcome<PendingCopy<Planned>> Plan(
         ReadContext context, KeyEdit edit, bool isDryRun, ReadOnlyMemory<byte> preview, EditAttempts attempts)
     {

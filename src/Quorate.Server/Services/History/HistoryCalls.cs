@@ -87,9 +87,11 @@ internal sealed class HistoryCalls(IHostedMember member, KvCalls kv, TimeProvide
                 return HistoryFailures.Of(fault, view.Revision);
             }
 
+            // A retention policy may have kept these keys' history below the compact revision.
             query = query with { Revision = revision, ReadsKeptHistory = true };
         }
 
+        // Opening the first view has confirmed that this member is recent enough, so skip a second read index.
         return await kv.RangeAsync(query, options with { IsConfirmed = true });
     }
 
@@ -101,6 +103,7 @@ internal sealed class HistoryCalls(IHostedMember member, KvCalls kv, TimeProvide
             return invalid;
         }
 
+        // Count the keys for the response first, while the deleted ones are still in the history.
         var matched = await HistoryRead.RunAsync<long>(
             kv.Reads, Privilege.Root, options with { Level = ReadLevel.Default },
             context => new PendingCopy<long>(Bytes: 0, context.View.History.Keys(keys).LongCount));
@@ -117,6 +120,7 @@ internal sealed class HistoryCalls(IHostedMember member, KvCalls kv, TimeProvide
 
         if (!kv.Reads.Open(Privilege.AnyUser, options.Caller).TryGet(out var view, out var closed))
         {
+            // The purge was applied, so the error must not claim that the call had no effect.
             return closed with { IsPartlyDone = true };
         }
 

@@ -153,6 +153,7 @@ internal static class HistoryFailures
             + $"each to {EditPlan.BytesMax >> 20} MiB; nothing was written; do it in parts, with longer prefixes"),
     };
 
+    // Validates the keys that an edit excludes or selects. One outside its scope has no effect and is probably a typo.
     private static Failure? Validate(EditRules rules, KeySpan[] scope)
     {
         if (rules.Listed.Length > EditPlan.KeysMax)

@@ -107,6 +107,7 @@ internal sealed class ReadPipeline(
     /// </summary>
     public ValueTask<Failure?> ConfirmAsync(in ReadOutcome readIndex, in KeySpan keys, CallOptions options)
     {
+        // An earlier read of the same call has already confirmed that the state is recent enough.
         if (options.IsConfirmed)
         {
             return default;

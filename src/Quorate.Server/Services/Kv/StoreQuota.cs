@@ -83,6 +83,8 @@ internal sealed class StoreQuota(IHostedMember member, TenantSpace tenants, long
         }
 
         var result = ReserveIfFits(command, requestCost, options, view, out reserved);
+
+        // A retry of an applied write needs no space: the state machine returns the stored result and writes nothing.
         if (result.Fit != WriteFit.Fits && IsRepeated(options, view))
         {
             return new(WriteFit.Fits);
@@ -140,6 +142,8 @@ internal sealed class StoreQuota(IHostedMember member, TenantSpace tenants, long
     private static bool IsShortage(AlarmTable alarms) =>
         alarms.Alarms.Any(alarm => alarm.Kind == AlarmKind.NoSpace && alarms.ClearsItself(alarm));
 
+    // Checks the space of the tenant (a prefix or user with a policy) before the store's quota, so that a tenant's
+    // write is rejected before it can raise the cluster-wide alarm.
     private QuotaResult ReserveIfFits(
         Command command, long requestCost, CallOptions options, ReadView view, out QuotaReservation reserved)
     {
@@ -155,6 +159,8 @@ internal sealed class StoreQuota(IHostedMember member, TenantSpace tenants, long
         // A write costs more than its request if it copies stored values, as a put with ignore_value does.
         var copiedBytes = cost - requestCost;
         var fit = CheckQuota(cost, view.Root, space);
+
+        // Only copied bytes need a reservation. The limits on queued requests already bound the rest.
         if (fit == WriteFit.Fits && copiedBytes > 0)
         {
             var isReserved = TryReserve(copiedBytes, QuotaBytes - requestCost);
@@ -171,6 +177,7 @@ internal sealed class StoreQuota(IHostedMember member, TenantSpace tenants, long
         var bytesFromStore = options.Bounds is null ? copiedBytes : cost;
         if (bytesFromStore > 0)
         {
+            // Count them toward the caller's rate limit and load, because the request's size does not show them.
             tenants.OnCopied(command, options.Caller, bytesFromStore);
         }
 

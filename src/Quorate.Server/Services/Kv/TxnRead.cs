@@ -19,12 +19,15 @@ internal readonly struct TxnRead(TxnCommand txn) : IRead<ApplyResult>
         ValueReads values, ApplyResult result, bool wasApplied, CallOptions options)
     {
         using var pending = result.Pending!;
+
+        // A write has not passed through ReadPipeline, which schedules expensive reads apart from short requests.
         if (wasApplied && options.IsFromNetwork && pending.IsExpensive())
         {
             options = options with { IsExpensive = true };
             await values.Scheduler.SwitchToAsync(WorkKind.Read);
         }
 
+        // A cold read may need the disk, so it must not run inline.
         var isCold = pending.IsCold();
         if (options.Memory is { } memory)
         {
@@ -49,6 +52,8 @@ internal readonly struct TxnRead(TxnCommand txn) : IRead<ApplyResult>
 
         var outcome = await values.RunAsync(
             isCold, (pending, result), static Outcome<ApplyResult> (of) => of.pending.Complete(of.result), options);
+
+        // The client must learn that its write took effect, even if the response cannot be read.
         return wasApplied && outcome.Rejected is not null ? Failures.ResultUnreadable : outcome;
     }
 

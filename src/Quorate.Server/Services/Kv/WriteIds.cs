@@ -34,6 +34,8 @@ internal static class WriteIds
             return null;
         }
 
+        // A client uses one slot per concurrent write, and raises the sequence for each new write in it. The floor is a
+        // log index from before the first attempt, by which apply detects that it may have forgotten the write.
         var slot = Part(id, 0);
         var sequence = Part(id, 1);
         var floor = Part(id, 2);

@@ -74,6 +74,7 @@ internal sealed class LeaseCalls(IHostedMember member, KvCalls kv, UserLimits li
         var opened = await kv.ViewAsync(Privilege.AnyUser, options);
         if (!opened.TryGet(out var view, out var rejected))
         {
+            // Only for lease requests does etcd name slow apply as the cause of a timeout, so add that cause here.
             return rejected.Reason == AdminReasons.NotApplied
                 ? rejected with { Cause = TimeoutCause.NotApplied }
                 : rejected;
@@ -110,11 +111,14 @@ internal sealed class LeaseCalls(IHostedMember member, KvCalls kv, UserLimits li
         {
             leases = view.Leases.Leases;
             at = view.Revision;
+
+            // Checking and sorting many leases is expensive, so schedule it apart from short requests.
             if (leases.Count > CheapLeasesMax && options.IsFromNetwork)
             {
                 await kv.Values.Scheduler.SwitchToAsync(WorkKind.Read);
             }
 
+            // The caller must be allowed to read the keys of every lease.
             if (Authorizer.CheckLeases(options.Caller, leases.Select(static lease => lease.Id), view) is { } denial)
             {
                 return denial;

@@ -29,6 +29,8 @@ internal ref struct TenantCharges(SpaceBudget budget, ReadView view, bool isUser
     /// <summary>Whether the command copies a stored value, which writes that are in flight may enlarge.</summary>
     public bool CopiesValue { get; private set; }
 
+    // An account is a prefix with a limit, or SpaceShares.Unlimited for everything else. Commands that are not listed
+    // here, such as deletes, are free.
     public void Add(Command command)
     {
         switch (command)
@@ -47,6 +49,7 @@ internal ref struct TenantCharges(SpaceBudget budget, ReadView view, bool isUser
                     Add(put);
                 }
 
+                // An adjust adds to a 64-bit counter, and so writes a new version of its key.
                 foreach (var adjust in commit.Adjusts)
                 {
                     Add(adjust.Key.Span, Record.CostOf(adjust.Key.Length, sizeof(long)));

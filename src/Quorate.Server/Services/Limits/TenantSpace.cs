@@ -45,6 +45,8 @@ internal sealed class TenantSpace(UserRules users, LimitRejections rejections, L
         }
 
         var budget = space.BudgetOf(root);
+
+        // Each prefix policy has an account, and one more account holds the keys that no limit covers.
         Span<long> bytes = stackalloc long[TenantCharges.CountersPerAccount * (budget.Policies.Prefixes.Length + 1)];
         bytes.Clear();
         var charges = new TenantCharges(budget, view, isUserLimited: user is not null, bytes);
@@ -57,10 +59,13 @@ internal sealed class TenantSpace(UserRules users, LimitRejections rejections, L
                 return true;
             }
 
+            // Count the whole write as in flight for the account that it adds most to. A value that ignore_value copies
+            // may still grow before the write is applied, so add an allowance for it.
             var weight = int.CreateSaturating(charges.Total + (charges.CopiesValue ? CopiedValueBytes : 0));
             return TryEnter(new(account, weight), budget, out reserved);
         }
 
+        // The write does not fit. It fails at once if apply would reject it anyway, for an alarm or a prefix's limit.
         if (view.Alarms.StopsPuts)
         {
             error = Failures.OfSize;
@@ -68,7 +73,8 @@ internal sealed class TenantSpace(UserRules users, LimitRejections rejections, L
         else if (options is { WriteId: null, RequestId.IsEmpty: true } && command is PutCommand put
             && LimitForecast.Of(put, view) is { } limit)
         {
-            // For a write with an id, clients take this error as proof that no attempt has succeeded.
+            // A write with an id must not get this predicted error. It may be a retry of an applied write, and its
+            // client would take the error as proof that no attempt has succeeded.
             error = PolicyText.FailureOf(limit);
         }
         else if (MayWait(SpacePolicy.Admit(budget, exceeded), options))

@@ -46,12 +46,14 @@ internal sealed class UserLimits(
             return null;
         }
 
+        // Requests that are only delayed, such as deletes, have their own allowance, which puts cannot use up.
         var throttle = over == OverRate.Reject ? limit.Rejecting : limit.Delaying;
         if (throttle.TryTake(limit.Policy.MaxRequestsPerSecond))
         {
             return null;
         }
 
+        // A rejection is delayed too, which slows down a client that retries at once.
         await DelayAsync(caller, throttle, bytes, timeLeft ?? TimeSpan.MaxValue);
         return over == OverRate.Reject ? rejections.Count(caller, limit.TooFast) : null;
     }
@@ -92,6 +94,7 @@ internal sealed class UserLimits(
         }
         finally
         {
+            // A grant with an unknown outcome may still be applied, so it counts toward the limit for a while.
             var possibleLease = failureEffect == Effect.NotDone ? LeaseCounts.NotGranted : grant.Id;
             var appearsWithin = failureEffect is null ? TimeSpan.Zero : UnknownGrantWait;
             var needsSweep = _leases.End(name, possibleLease, appearsWithin);
@@ -124,6 +127,8 @@ internal sealed class UserLimits(
         }
     }
 
+    // Recounts the leases of a caller that seems to be at its limit: expired and revoked leases stay counted until a
+    // sweep. Returns null if the grant may proceed, and it then counts as in progress.
     private async ValueTask<Failure?> BeginAtLimitAsync(string name, UserLimit limit, CallOptions options)
     {
         if (await SweepAndBeginAsync(name, limit))

@@ -49,6 +49,7 @@ internal sealed class UserRules(IHostedMember member, TimeProvider time)
             lookup = Rebuild();
         }
 
+        // Caller.Node makes the server's own requests, which are never limited.
         if (lookup.ByName.Count == 0 || ReferenceEquals(caller, Caller.Node))
         {
             return null;

@@ -36,6 +36,7 @@ internal sealed class HolderCalls(
             return denial;
         }
 
+        // An unattended lease has no client to renew it. The server renews it, but only while this call waits.
         var isUnattended = lease == 0;
         if (isUnattended)
         {
@@ -168,6 +169,7 @@ internal sealed class HolderCalls(
         while (!watches.Stopping.IsCancellationRequested
             && watches.Read(newKeys, options.Caller).TryGet(out var arrivals, out _))
         {
+            // The watch starts before the read, so that a candidate that arrives just after the read is not missed.
             Outcome<(KeyValue Kv, Revision At)> found;
             using (arrivals)
             {
@@ -221,6 +223,7 @@ internal sealed class HolderCalls(
     private static WatchQuery QueryOf(in RangeQuery range) => new(range.Key, range.RangeEnd);
 
     // Waits until the caller's key is the oldest in the lock's queue. Returns the store's revision at that moment.
+    // `unattended` is the id of a lease that the server granted and must renew during the wait, or 0.
     private async ValueTask<Outcome<Revision>> WaitForTurnAsync(
         LockTicket ticket, long unattended, Func<CallOptions> newCall)
     {

@@ -55,6 +55,8 @@ internal sealed class LockQueue(
             // Stop if the client has cancelled this call. The client may already have sent a retry that uses the same
             // lock key, and the write below would take the key away from that retry.
             options.CallerGone.ThrowIfCancellationRequested();
+
+            // Rewrite the key, or the cleanup of an earlier, abandoned call could find it unmodified and delete it.
             var rewritten = await kv.WriteAsync(LockTicket.TakeOver(key, created, value, lease), options);
             if (!rewritten.TryGet(out var takeover, out var takeoverFailure))
             {

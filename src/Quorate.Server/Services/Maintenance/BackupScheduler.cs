@@ -77,6 +77,8 @@ internal sealed partial class BackupScheduler(
     public Task RunAsync(CancellationToken stopping) => Task.Factory.StartNew(
         () => Run(stopping), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
 
+    // The backup thread. A standby leaves a shared destination to the leader, so a change of that role triggers an
+    // attempt at once. Each attempt returns the time to wait until the next one.
     private void Run(CancellationToken stopping)
     {
         Thread.CurrentThread.Name = "quorate-backup";
@@ -94,7 +96,8 @@ internal sealed partial class BackupScheduler(
                     next = Attempt(stopping) + Uptime;
                 }
 
-                CallBriefly(() => catalog.YieldSpace(stopping));
+                // Delete old backups if the data directory needs their disk space.
+                CallWithHangDetection(() => catalog.YieldSpace(stopping));
             }
             catch (Exception error)
             {
@@ -114,7 +117,7 @@ internal sealed partial class BackupScheduler(
         Destination.Dispose();
     }
 
-    private void CallBriefly(Action call)
+    private void CallWithHangDetection(Action call)
     {
         Volatile.Write(ref _calledAt, time.GetTimestamp());
         try
@@ -130,8 +133,8 @@ internal sealed partial class BackupScheduler(
     // Returns how long to wait until the next attempt.
     private TimeSpan Attempt(CancellationToken stopping)
     {
-        CallBriefly(() => catalog.Refresh(member.Status, time.GetUtcNow(), stopping));
-        CallBriefly(Destination.CheckWritable);
+        CallWithHangDetection(() => catalog.Refresh(member.Status, time.GetUtcNow(), stopping));
+        CallWithHangDetection(Destination.CheckWritable);
         if (!IsStandby && IsDue(member.Status.Revision.Value))
         {
             try

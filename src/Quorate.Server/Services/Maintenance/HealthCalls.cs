@@ -64,8 +64,12 @@ internal sealed class HealthCalls(IHostedMember member, Outages outages, Supervi
                 return FindReadFailure(allowsStartup: check == HealthCheck.Liveness);
             case HealthCheck.LinearizableRead when member.CheckStall() is { } stalled:
                 return outages.Explain(stalled).Message;
+
+            // An identity conflict: clients would mistake this process for a member that it is not.
             case HealthCheck.LinearizableRead when member.Status.Conflict is { } conflict:
                 return conflict.Message;
+
+            // A stalled peer link makes this member's writes fail while those of other members succeed.
             case HealthCheck.LinearizableRead when Outages.OfOwnLink(member.Status) is { } outage:
                 return outage.Words;
             case HealthCheck.LinearizableRead:

@@ -81,6 +81,7 @@ internal sealed class MaintenanceCalls(IHostedMember member, Authorizer auth, Kv
         await ExpectDowngradeAsync(isEnabled: true, options)
         ?? (await kv.WriteAsync(new DowngradeCommand(IsEnabled: false), options)).Rejected;
 
+    // Checks the precondition of a downgrade step. `isEnabled` is whether a downgrade must already be in progress.
     private async ValueTask<Failure?> ExpectDowngradeAsync(bool isEnabled, CallOptions options)
     {
         if (member.Status.NodeState is NodeState.Unconfigured or NodeState.FirstStart)

@@ -28,6 +28,7 @@ internal sealed class OpenBackup(ReadView view, IHostedMember member, ValueReads
     /// </summary>
     public IEnumerable<(byte[] Bytes, long Remaining)> Read(CancellationToken cancellationToken)
     {
+        // Leave damaged history out instead of failing the backup. Floors.Lowest is the oldest revision still kept.
         var start = FindIntactHistory(cancellationToken);
         if (start.Value > view.Root.Floors.Lowest)
         {

@@ -96,6 +96,8 @@ internal sealed class EndCalls(
             .Where(info => info.Id != status.Raft.Self && !info.IsAnnounced)
             .Select(info => new SetupNode(info.Name, outgoing.Choose(status.ClientUrlsOf(info.Id)) ?? "", ""));
 
+    // Asks one node to stop. The result is Gone if nothing responds, Stranger if the node is not the intended member,
+    // and Rejects if it cannot be asked or declines.
     private static async Task<NodeEnd> EndAsync(OtherNodes nodes, MemberStatus status, SetupNode target, string why)
     {
         if (status.FindName(target.Name) is not { } meant)

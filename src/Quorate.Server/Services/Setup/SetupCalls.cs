@@ -51,11 +51,12 @@ internal sealed class SetupCalls(
                 + $"request to the intended leader");
         }
 
-        if (IsFree(status.NodeState))
+        if (CanBootstrapOrJoin(status.NodeState))
         {
             return null;
         }
 
+        // A node that is already in a cluster can resume a setup, but only if the plan lists all current members.
         var stranger = status.Members.FirstOrDefault(info => !plan.All.Any(node => node.Name == info.Name));
         return stranger is null
             ? null
@@ -106,7 +107,7 @@ internal sealed class SetupCalls(
             return new Failure(FailureCode.Conflict, fault) { HarmlessToRepeat = true };
         }
 
-        if (response.ClusterId == cluster || IsFree(response.State))
+        if (response.ClusterId == cluster || CanBootstrapOrJoin(response.State))
         {
             return null;
         }
@@ -122,11 +123,13 @@ internal sealed class SetupCalls(
         };
     }
 
+    // Bootstraps this node unless the setup is being resumed, and adds the others. `directories` holds the directory
+    // ids found when they were checked, so that a node that has been replaced or wiped since is rejected.
     private async ValueTask<SetupOutcome> BeginAsync(SetupPlan plan, UInt128[] directories, CallOptions options)
     {
         var results = new List<SetupResult>();
         var mayHaveChanged = false;
-        if (IsFree(member.Status.NodeState))
+        if (CanBootstrapOrJoin(member.Status.NodeState))
         {
             var begun = await member.BecomeClusterOfOneAsync(plan.Leader.Name, [plan.Leader.PeerUrl]);
             if (Failures.Of(begun) is { } rejected)
@@ -148,6 +151,8 @@ internal sealed class SetupCalls(
         }
 
         firstFailure ??= await LeadAsync(plan, options);
+
+        // Earlier steps are not rolled back, so the error must not claim that the call had no effect.
         if (firstFailure is not null && mayHaveChanged)
         {
             firstFailure = firstFailure with { IsPartlyDone = true };
@@ -187,6 +192,6 @@ internal sealed class SetupCalls(
         !status.Raft.Config.IsJoint && plan.All.All(node => status.Members.Any(info =>
             info.Name == node.Name && !info.IsAnnounced && status.Raft.Config.Voters.Contains(info.Id)));
 
-    private static bool IsFree(NodeState state) =>
+    private static bool CanBootstrapOrJoin(NodeState state) =>
         state is NodeState.Unconfigured or NodeState.Alone or NodeState.FirstStart;
 }

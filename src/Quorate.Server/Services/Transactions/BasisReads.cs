@@ -47,6 +47,7 @@ internal sealed class BasisReads(IHostedMember member, KvCalls kv, Attempts atte
             return new Basis(view.Revision);
         }
 
+        // The tail is the unapplied end of the log. If it creates no revision, the basis need not depend on its commit.
         return await WithTailAsync<Basis?>(
             view, tail, ahead => new Basis(ahead.Revision, ahead.Revision > view.Revision ? tail[^1].Id : default),
             options);
@@ -83,6 +84,8 @@ internal sealed class BasisReads(IHostedMember member, KvCalls kv, Attempts atte
         async ValueTask<RangePage?> ReadAheadAsync(ReadView view)
         {
             var tail = await ReadTailAsync(view.Applied.Index, basis.Tail.Index, options);
+
+            // The local log may not have the basis's last entry yet, or may have another leader's entry at that index.
             if (tail is not [.., var last] || last.Id != basis.Tail)
             {
                 return null;
@@ -116,6 +119,7 @@ internal sealed class BasisReads(IHostedMember member, KvCalls kv, Attempts atte
         Basis basis, Privilege needed, Func<ReadView, ValueTask<Outcome<T>>> committed,
         Func<ReadView, ValueTask<T?>>? ahead, CallOptions options)
     {
+        // The tail is the last log entry that the transaction sees, if that was not yet applied when it began.
         var tail = basis.Tail;
         var local = options with { Level = ReadLevel.Stale };
         do

@@ -57,6 +57,7 @@ internal sealed class TransactionCalls(
             return Failure.Invalid($"unknown isolation level {level}");
         }
 
+        // If the local state is not known to be recent enough, a linearizable read satisfies the age limit.
         if (level == IsolationLevel.BoundedStaleness && ageMsMax > 0 && !kv.Freshness.IsWithin(ageMsMax, time))
         {
             level = IsolationLevel.Linearizable;
@@ -71,6 +72,7 @@ internal sealed class TransactionCalls(
 
         using (view)
         {
+            // These levels also see log entries that are not applied yet, and may never commit.
             if (level is IsolationLevel.Eventual or IsolationLevel.Uncommitted)
             {
                 if (await Reads.FindEndOfLogAsync(view, options) is { } ahead)
@@ -84,7 +86,7 @@ internal sealed class TransactionCalls(
 
             if (level == IsolationLevel.Linearizable)
             {
-                NoteLinearizable();
+                RecordLastLinearizableTime();
             }
 
             return (new Basis(view.Revision), level);
@@ -97,7 +99,7 @@ internal sealed class TransactionCalls(
         var outcome = await kv.WriteAsync(commit, options);
         if (outcome.Rejected is null)
         {
-            NoteLinearizable();
+            RecordLastLinearizableTime();
         }
 
         return outcome;
@@ -177,6 +179,6 @@ internal sealed class TransactionCalls(
         return claim.Revision == Revision.None ? granted.Revision : claim.Revision;
     }
 
-    private void NoteLinearizable() =>
+    private void RecordLastLinearizableTime() =>
         Volatile.Write(ref _lastLinearizableUnixMs, time.GetUtcNow().ToUnixTimeMilliseconds());
 }

@@ -70,6 +70,8 @@ internal sealed class WatchMemory(MemoryReservation response, Action resume) : I
             // Never require more than half of the budget to be free. Otherwise a very large revision would have to wait
             // until the whole budget is unused.
             var required = Math.Min(bytes, _account.Budget.DataLimit / 2);
+
+            // Memory that was set aside after an earlier failure is already charged.
             var prepaid = Math.Min(_setAside, required);
             var missing = required - prepaid;
             var isCharged = !_isDisposed && (missing == 0 || _account.TryAdd(MemoryUse.Data, missing, prepaid));

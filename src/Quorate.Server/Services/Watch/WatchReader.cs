@@ -112,6 +112,8 @@ internal sealed class WatchReader : IWatchConsumer, IDisposable
     /// <inheritdoc/>
     public bool TryTake(Watcher watcher, IReadOnlyList<WatchEvent> changes, Revision upTo)
     {
+        // One revision exceeded the memory budget, so the events are incomplete and the watch must end. Returning false
+        // would only pause it until there is space in the buffer.
         if (watcher.HasOverflowed)
         {
             _news.Writer.TryComplete();

@@ -137,6 +137,8 @@ internal sealed class WriteAdmission(
     private AdmissionVerdict CheckPermission(in AdmissionState write) =>
         auth.Allows(write.Options.Caller, write.Command) ? Admitted : WaitFor(WaitReason.LatestPermissions);
 
+    // Builds the command header, with the id by which the state machine detects a retry, and the
+    // caller, so that the command can be authorized again when it is applied.
     private AdmissionVerdict CreateProposal(ref AdmissionState write)
     {
         var command = write.Command;

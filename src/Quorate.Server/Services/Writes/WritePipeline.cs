@@ -127,6 +127,8 @@ internal sealed class WritePipeline(
         try
         {
             outcome = await proposer.FinishAsync(write.Proposal, first);
+
+            // A claim (a compaction pin or key reservation) blocked the command. It may end or be revoked.
             if (outcome.Rejected is { Result.Claims: not null })
             {
                 outcome = await Claims.RetryAsync(write.Proposal, outcome);
@@ -134,6 +136,7 @@ internal sealed class WritePipeline(
         }
         finally
         {
+            // A write with an unknown outcome may still be applied, so its space under a policy stays reserved briefly.
             quota.Release(write.Reserved, isInDoubt: outcome.Rejected?.Effect == Effect.Unknown);
         }
 
@@ -164,6 +167,8 @@ internal sealed class WritePipeline(
         return verdict.IsAdmitted ? new(write.ToAdmitted()) : ContinueAdmissionAsync(write, verdict);
     }
 
+    // Alternates between waiting and resuming the checks until the write is admitted or rejected. Only an admitted
+    // write keeps the space that the checks have reserved.
     private async ValueTask<Outcome<AdmittedWrite>> ContinueAdmissionAsync(
         AdmissionState write, AdmissionVerdict verdict)
     {
