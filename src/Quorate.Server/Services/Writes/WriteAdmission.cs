@@ -146,7 +146,9 @@ internal sealed class WriteAdmission(
 
         // These commands create no revision, so they need no author. Lease renewals must not have one: the author goes
         // in the command header, and only renewals with empty headers can be batched into one log entry.
-        if (command is not (LeaseRenewCommand or LeaseGrantCommand or AuthCommand or AlarmCommand))
+        // The put is tested first because that is cheaper than the test for AuthCommand, which is not sealed.
+        if (command is PutCommand
+            || command is not (LeaseRenewCommand or LeaseGrantCommand or AuthCommand or AlarmCommand))
         {
             write.Author ??= authors.TryFind(options.Caller);
             if (write.Author is null)
