@@ -76,7 +76,9 @@ internal sealed class WipedNodeGuard(MemberOptions options, Func<bool> startedEm
             "directory_lost",
             $"\"{name}\" has started a new cluster, but {caller} has dialed it as a member of another one, so it has "
             + $"probably lost its data directory and serves no clients. To rejoin, {preparation}run "
-            + $"`{TypedCommand.Replace(name, options.AdvertisePeerUrls)}` against {caller}. To start over with the new "
-            + $"cluster, stop the old members and wait {(CallGapMax * options.ElectionTimeout).TotalSeconds:F0} s");
+            + $"`{TypedCommand.Replace(name, options.AdvertisePeerUrls)}` against {caller}, by adding --endpoints "
+            + "with that member's client address. If its old directory still exists, restart it with that instead. To "
+            + "start over with the new cluster, stop the old members and wait "
+            + $"{(CallGapMax * options.ElectionTimeout).TotalSeconds:F0} s");
     }
 }

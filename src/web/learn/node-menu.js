@@ -10,7 +10,8 @@ const gap = 12;
  * @param {(name: string) => HTMLElement | null} buttonOf Finds a node in the diagram.
  */
 export function createNodeMenu(lab, buttonOf) {
-  const element = h('div', { class: 'lab-menu', role: 'dialog', 'aria-labelledby': 'menu-title', hidden: true });
+  const element = h('div',
+    { class: 'lab-menu', role: 'dialog', 'aria-labelledby': 'menu-title', tabindex: -1, hidden: true });
 
   /** @type {string | undefined} */
   let shown;
@@ -51,7 +52,7 @@ export function createNodeMenu(lab, buttonOf) {
         button('Close', { icon: 'close', iconOnly: true, kind: 'ghost', small: true, onclick: () => lab.select() }));
       const anchor = buttonOf(node.name);
       if (anchor) placeBeside(anchor.getBoundingClientRect());
-      if (shown !== previous) element.querySelector('button')?.focus({ preventScroll: true });
+      if (shown !== previous) element.focus({ preventScroll: true });
     },
   };
 }

@@ -10,7 +10,7 @@ export function bindSpaceKey(lab) {
   /** @param {EventTarget | null} target */
   function needsSpace(target) {
     if (!(target instanceof Element)) return false;
-    return Boolean(target.closest('dialog, [role=dialog], select'))
+    return Boolean(target.closest('dialog, [role=dialog] button, select'))
       || (usesTab && !lab.isPlaying && target.matches('button'));
   }
 

@@ -259,7 +259,7 @@ test('nodes and messages work by keyboard, and Space pauses', async ({ page, lea
   }
 
   await tabAndPress('Act on n2', 'Space');
-  await expect(button(page, 'Crash')).toBeFocused();
+  await expect(page.getByRole('dialog')).toBeFocused();
   await page.keyboard.press('Escape');
   await expect(button(page, 'Act on n2')).toBeFocused();
   await page.keyboard.press('Enter');
