@@ -56,8 +56,8 @@ internal sealed class RaftNarrator(string name)
             "commit", $"{name} commits {CoreText.OfEntries(first, commit)}.",
             first == _firstOfTerm
                 ? "A new leader starts with an empty entry. Committing it also commits all earlier entries in its log."
-                : $"A majority ({Majority(config)}) has stored {(first == commit ? "it" : "them")} on disk, so every "
-                    + $"future leader will have {(first == commit ? "it" : "them")} too.");
+                : $"A majority ({Majority(config)}) has stored {(first == commit ? "it" : "them")} on disk in the "
+                    + $"leader's own term, so every future leader will have {(first == commit ? "it" : "them")} too.");
     }
 
     private static string Majority(ClusterConfig config) =>
