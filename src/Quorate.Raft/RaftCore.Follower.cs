@@ -161,9 +161,9 @@ public sealed partial class RaftCore
 
         _log.TruncateFrom(first);
         _writes.TruncateFrom(first);
-        if (_appendedFrom >= first)
+        if (_unreportedFrom >= first)
         {
-            _appendedFrom = LogIndex.Zero;
+            _unreportedFrom = LogIndex.Zero;
         }
 
         // Truncating a configuration entry puts the previous configuration back in force (thesis 4.1).
@@ -176,7 +176,7 @@ public sealed partial class RaftCore
     private void AppendToLog(EntryHeader header)
     {
         _log.Append(header);
-        _appendedFrom = _appendedFrom == LogIndex.Zero ? header.Id.Index : _appendedFrom;
+        _unreportedFrom = _unreportedFrom == LogIndex.Zero ? header.Id.Index : _unreportedFrom;
     }
 
     private void PutInForce(ConfigEntry config)

@@ -5,7 +5,7 @@ public sealed partial class RaftCore
 {
     /// <summary>Whether <see cref="TakeReady"/> would return anything.</summary>
     public bool HasReady =>
-        !_next.IsEmpty || _commitReported != _commit || _appendedFrom != LogIndex.Zero
+        !_next.IsEmpty || _commitReported != _commit || _unreportedFrom != LogIndex.Zero
         || _install is not null || _hard != _writes.HandedHardState
         || !EntriesToWrite().IsEmpty || !EntriesToApply().IsEmpty
         || (_held.Count > 0 && EntriesToWrite().Last >= _log.LastIndex)
@@ -190,10 +190,10 @@ public sealed partial class RaftCore
 
     private void ReportProgress()
     {
-        if (_appendedFrom != LogIndex.Zero)
+        if (_unreportedFrom != LogIndex.Zero)
         {
-            Report(new RaftFact.EntriesAppended(new EntryRange(_appendedFrom, _log.LastIndex), _log.Last.Term));
-            _appendedFrom = LogIndex.Zero;
+            Report(new RaftFact.EntriesAppended(new EntryRange(_unreportedFrom, _log.LastIndex), _log.Last.Term));
+            _unreportedFrom = LogIndex.Zero;
         }
 
         if (_commitReported != _commit)

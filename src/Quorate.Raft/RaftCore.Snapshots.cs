@@ -115,9 +115,9 @@ public sealed partial class RaftCore
             RestartLogAfter(snapshot);
         }
 
-        if (_appendedFrom <= last.Index)
+        if (_unreportedFrom <= last.Index)
         {
-            _appendedFrom = LogIndex.Zero;
+            _unreportedFrom = LogIndex.Zero;
         }
 
         // The next Ready records the installation in the WAL, and has the state machine load the snapshot's tables.

@@ -47,7 +47,7 @@ public sealed partial class RaftCore
 
     // These fields let each Ready report all newly appended entries as one event, and all newly committed entries as
     // another.
-    private LogIndex _appendedFrom;
+    private LogIndex _unreportedFrom;
     private LogIndex _commitReported;
 
     private Ready _next = new();

@@ -11,7 +11,7 @@ namespace Quorate.Mvcc;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class RecordAudit
 {
-    private readonly Stack<ulong> _stops = new();
+    private readonly Stack<ulong> _sampleRevisions = new();
     private readonly ulong _last;
     private readonly HashMarks _earlier;
     private StateHash _hash;
@@ -31,11 +31,11 @@ public sealed class RecordAudit
         // earlier audit's last revision is inserted in order, so that the two audits can be compared there.
         for (var stop = _last; stop > 0; stop &= stop - 1)
         {
-            _stops.Push(stop);
+            _sampleRevisions.Push(stop);
             var nextStop = stop & (stop - 1);
             if (_earlier.Newest < stop && _earlier.Newest > nextStop)
             {
-                _stops.Push(_earlier.Newest);
+                _sampleRevisions.Push(_earlier.Newest);
             }
         }
     }
@@ -47,7 +47,7 @@ public sealed class RecordAudit
     public HashMarks Marks { get; private set; } = HashMarks.None;
 
     /// <summary>Whether the audit has read all records.</summary>
-    public bool IsComplete => _stops.Count == 0;
+    public bool IsComplete => _sampleRevisions.Count == 0;
 
     /// <summary>Whether any record has changed since the previous audit.</summary>
     public bool FoundChange { get; private set; }
@@ -76,7 +76,7 @@ public sealed class RecordAudit
             if (record->ModRevision > _next)
             {
                 _next = record->ModRevision;
-                MarkBelow((ulong)_next);
+                SampleAndCompareBelow((ulong)_next);
                 if (read >= bytesMax)
                 {
                     return true;
@@ -98,15 +98,15 @@ public sealed class RecordAudit
         }
 
         // All records are hashed, so take every remaining sample.
-        MarkBelow(ulong.MaxValue);
+        SampleAndCompareBelow(ulong.MaxValue);
         return false;
     }
 
-    private void MarkBelow(ulong revision)
+    private void SampleAndCompareBelow(ulong revision)
     {
-        while (_stops.TryPeek(out var stop) && stop < revision)
+        while (_sampleRevisions.TryPeek(out var stop) && stop < revision)
         {
-            Marks = Marks.With(_stops.Pop(), _hash.Value);
+            Marks = Marks.With(_sampleRevisions.Pop(), _hash.Value);
             FoundChange |= _earlier.At(stop) is { } before && before != _hash.Value;
         }
     }

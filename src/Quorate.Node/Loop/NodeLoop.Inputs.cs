@@ -99,6 +99,7 @@ internal sealed partial class NodeLoop
                 _membership.TransferAsked(asked.Callback, _core.TransferLeadership(target));
                 break;
             case NodeInput.FilesMissing:
+                // Take the member out of service, without marking it as corrupt.
                 _health.Withdraw(false);
                 break;
             case NodeInput.Stopping:

@@ -37,7 +37,7 @@ internal sealed class DiskSpace(
     private const long AmpleBytes = 8L << 30;
 
     private readonly MemberOptions _options = context.Options;
-    private readonly long _segmentBytes = store.StateOptions.SegmentBytes;
+    private readonly long _valueFileBytes = store.StateOptions.SegmentBytes;
     private readonly Ballast _ballast = new(store.Snapshots.Files, context.Options.DataDirectory);
     private (long Tick, long WalBytes)? _measured;
     private (long WalBytes, FloorTable Floors, ulong Applied, DiskPressure Pressure)? _requested;
@@ -85,7 +85,7 @@ internal sealed class DiskSpace(
     /// Roughly how many bytes a checkpoint may spend on rewriting existing value files. The limit shrinks with the free
     /// disk space, but is always enough to merge two small files.
     /// </summary>
-    public long RewriteBytesMax => Math.Max(_segmentBytes / 4, _headroomBytes - _segmentBytes);
+    public long RewriteBytesMax => Math.Max(_valueFileBytes / 4, _headroomBytes - _valueFileBytes);
 
     private long Now => context.Clock.Now;
 
@@ -224,14 +224,16 @@ internal sealed class DiskSpace(
         // But if the WAL stays stalled for lack of space, the WAL gets all of it. The blocked entries may be the very
         // deletes and compactions that would free more space.
         var isWalFirst = !HasWalDisk && !_isCheckpointing && Now - _walFlowedTick > 2 * _options.HeartbeatTicks;
-        var spare = disk.FreeBytes - pending - (_segmentBytes / 4);
+        var spare = disk.FreeBytes - pending - (_valueFileBytes / 4);
         if (isWalFirst)
         {
             ReleaseBallast();
         }
         else if (Pressure != DiskPressure.Full)
         {
-            // If ample space vanishes at once, deleting old WAL files makes up for the ballast, unless they are linked.
+            // With ample space, no ballast is needed: if the disk fills suddenly, deleting old WAL files frees enough.
+            // Deleting a file that a checkpoint has hard-linked frees nothing, so keep the ballast if that can happen.
+            // The threshold doubles while a ballast exists, to avoid flapping.
             var isAmple = _headroomBytes > (ballast > 0 ? 2 * AmpleBytes : AmpleBytes) && !wal.HasLinkableSegments;
             var resized = ResizeBallast(ballast, isAmple ? 0 : target, spare);
             spare -= resized - ballast;
@@ -247,7 +249,7 @@ internal sealed class DiskSpace(
             return DiskPressure.Full;
         }
 
-        var isLow = _isShort || _headroomBytes < UnflushedSegmentsMax * _segmentBytes;
+        var isLow = _isShort || _headroomBytes < UnflushedSegmentsMax * _valueFileBytes;
         return isLow ? DiskPressure.Low : DiskPressure.None;
     }
 
@@ -269,14 +271,14 @@ internal sealed class DiskSpace(
     private long ComputeBallastBytes(StateMachineStats stats, DiskRoom disk)
     {
         var stored = stats.SegmentBytes + stats.UnflushedBytes;
-        var needed = Math.Min(stored, UnflushedSegmentsMax * _segmentBytes) + stats.RecordBytes
+        var needed = Math.Min(stored, UnflushedSegmentsMax * _valueFileBytes) + stats.RecordBytes
             + store.Snapshots.NewestBytes;
         if (HasWalDisk)
         {
-            needed = Math.Max(needed, _segmentBytes);
+            needed = Math.Max(needed, _valueFileBytes);
         }
 
-        return needed < _segmentBytes / 4 ? 0 : Math.Min(needed, disk.TotalBytes / BallastShareMax);
+        return needed < _valueFileBytes / 4 ? 0 : Math.Min(needed, disk.TotalBytes / BallastShareMax);
     }
 
     // Resizes the ballast file and returns its size.
@@ -291,7 +293,7 @@ internal sealed class DiskSpace(
         }
 
         // A running checkpoint needs space for its next file.
-        if (_isCheckpointing && spare - growth < _segmentBytes)
+        if (_isCheckpointing && spare - growth < _valueFileBytes)
         {
             return current;
         }

@@ -59,6 +59,6 @@ internal readonly record struct SetupResult(SetupNode Node, string? Fault);
 /// <param name="Rejected">The failure, or null on success.</param>
 /// <param name="Nodes">The result for each node except the leader.</param>
 /// <param name="IsBegun">
-/// Whether setup has changed anything. If false, the results in <c>Nodes</c> come from validation only.
+/// Whether setup was attempted after validation. If false, the results in <c>Nodes</c> come from validation only.
 /// </param>
 internal sealed record SetupOutcome(Failure? Rejected, IReadOnlyList<SetupResult> Nodes, bool IsBegun);

@@ -86,6 +86,7 @@ internal sealed class TransactionCalls(
 
             if (level == IsolationLevel.Linearizable)
             {
+                // This is only for status reports. kv.Freshness keeps its own time.
                 RecordLastLinearizableTime();
             }
 
