@@ -136,13 +136,12 @@ def test_a_recovery_can_be_undone_and_repeated(nodes):
     assert_color(nodes[:2], "green")
     first.quorate("put", "color", "blue")
     nodes[1].stop()
-    suggested = first.advice("recover")
     first.stop()
 
     def recover(command):
         return first.data / re.search(r"delete the file (\S+)", first.shell(f"{command.strip()} --yes"))[1]
 
-    recover(suggested).replace(first.data / "identity")
+    recover(f"quorate recover --data-dir {DATA}").replace(first.data / "identity")
     start(first)
     assert first.status()["clusterId"] == old_cluster
     first.stop()

@@ -14,6 +14,7 @@ namespace Quorate.Cli.Tests.Processes;
 public sealed partial class DevProcessTests : IDisposable
 {
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(30);
+    private readonly TempFolder _terminal = new();
     private readonly TempFolder _directory = new();
     private readonly int _base = Ports.TakeRow(30);
 
@@ -171,10 +172,14 @@ public sealed partial class DevProcessTests : IDisposable
     public async Task Leader_can_be_killed_by_its_role()
     {
         using var dev = StartOnTerminal("xterm", "info", "--nodes", "1");
-        dev.AwaitLine("ready: n1");
+        await Wait.UntilAsync(() => Shows("ready: n1"));
 
-        dev.Type("kill leader");
-        dev.AwaitLine("killed; `start n1`");
+        // The leader is unknown for a moment whenever a status request is slow.
+        await Wait.UntilAsync(() =>
+        {
+            dev.Type("kill leader");
+            return Shows("killed; `start n1`");
+        });
         dev.Type("quit");
 
         Assert.Equal(0, await dev.AwaitExitAsync());
@@ -207,7 +212,11 @@ public sealed partial class DevProcessTests : IDisposable
         Assert.DoesNotContain("to resume", remains);
     }
 
-    public void Dispose() => _directory.Dispose();
+    public void Dispose()
+    {
+        _directory.Dispose();
+        _terminal.Dispose();
+    }
 
     private static int[] ReadPids(QuorateProcess dev) =>
         [.. Enumerable.Range(1, 3).Select(i => int.Parse(PidOf().Match(dev.AwaitLine($"n{i}: pid ")).Value))];
@@ -248,12 +257,17 @@ public sealed partial class DevProcessTests : IDisposable
         ["dev", "--data-dir", _directory, "--port-base", $"{_base}", .. flags]);
 
     // script(1) gives the command a pseudo-terminal.
+    // The live screen has no line breaks, so it is read from the transcript of the terminal.
+    private bool Shows(string text) => File.Exists(Transcript) && File.ReadAllText(Transcript).Contains(text);
+
+    private string Transcript => Path.Combine(_terminal, "transcript");
+
     private QuorateProcess StartOnTerminal(string term, string logLevel, params string[] flags)
     {
         var command = ShellLine.Of(
             "exec", [.. QuorateProcess.Command, "dev", "--data-dir", _directory, "--port-base", $"{_base}", .. flags]);
         return new(
-            ["script", "--quiet", "--return", "--command", command, "/dev/null"],
+            ["script", "--quiet", "--return", "--flush", "--command", command, Transcript],
             [
                 ("TERM", term), ("SHELL", "/bin/sh"), ("QUORATE_ELECTION_TIMEOUT", "3000"),
                 ("QUORATE_LOG_LEVEL", logLevel),
