@@ -225,6 +225,7 @@ internal sealed unsafe class StateCheckpoint : IDisposable
         _isCopying = true;
     }
 
+    // Copies about bytesMax bytes of the current source to the new segment files, leaving out compacted versions.
     private void Copy(int bytesMax)
     {
         for (var read = 0L; read < bytesMax;)
@@ -239,7 +240,7 @@ internal sealed unsafe class StateCheckpoint : IDisposable
             var bytes = SegmentRow.BytesOf(record, Owner.Table.Authors);
             if (_floors.Keeps(record))
             {
-                var value = ReadLost(record) is { } remains ? remains : ReadVerified(record);
+                var value = ReadIfDamaged(record) is { } damaged ? damaged : ReadVerified(record);
                 var row = SegmentRow.Of(record, Owner.Table.Authors);
                 var isLinkedToWal = _writer.Add(row, value, record->Row, FindLink(record->Row));
                 WrittenBytes += isLinkedToWal ? row.Length : bytes;
@@ -268,7 +269,7 @@ internal sealed unsafe class StateCheckpoint : IDisposable
     // Returns a damaged value's raw bytes if its segment file also has a damaged index, and otherwise null. Such a file
     // must be rewritten before the next startup, so a damaged value must not stop the copy. The value keeps its
     // original checksum, so later reads still detect the damage.
-    private byte[]? ReadLost(Record* record) => _withDamagedIndex is { } segment
+    private byte[]? ReadIfDamaged(Record* record) => _withDamagedIndex is { } segment
         ? segment.File.ReadLost(segment.Offsets[segment.OrdinalOf(record->Row)], record->ValueLength)
         : null;
 

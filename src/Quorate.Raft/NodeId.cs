@@ -10,7 +10,7 @@ public readonly record struct NodeId(ulong Value) : IComparable<NodeId>
 {
     // The largest id that is printed in the short form, such as n1. Ids this small occur only in diagrams and tests,
     // because real ids are random 64-bit numbers.
-    private const ulong DrawnMax = 0xfff;
+    private const ulong ShortFormMax = 0xfff;
 
     /// <summary>No member.</summary>
     public static readonly NodeId None;
@@ -37,7 +37,7 @@ public readonly record struct NodeId(ulong Value) : IComparable<NodeId>
     public override string ToString() => Value switch
     {
         0 => "-",
-        <= DrawnMax => $"n{Value:x}",
+        <= ShortFormMax => $"n{Value:x}",
         _ => Value.ToString("x16", CultureInfo.InvariantCulture),
     };
 }

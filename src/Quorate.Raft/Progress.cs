@@ -99,7 +99,7 @@ internal sealed class Progress(
     /// The tick at which the leader began waiting for this peer's next acknowledgement. Used to detect stalled
     /// replication.
     /// </summary>
-    public ulong MovedAt { get; set; } = tick;
+    public ulong AwaitingAckSince { get; set; } = tick;
 
     /// <summary>Records an acknowledgement. Returns false when it is stale.</summary>
     public bool TryAdvance(LogIndex acknowledged)
@@ -120,7 +120,7 @@ internal sealed class Progress(
     /// Records whether the peer is a voter, a learner or removed in the configuration at log index
     /// <paramref name="index"/>.
     /// </summary>
-    public void Place(ClusterConfig config, LogIndex index, ulong tick)
+    public void UpdateMembership(ClusterConfig config, LogIndex index, ulong tick)
     {
         IsLearner = !config.IsVoter(Id);
         if (config.Contains(Id))
@@ -180,7 +180,7 @@ internal sealed class Progress(
     public void ProbeSent(ulong tick)
     {
         IsProbeInFlight = true;
-        MovedAt = tick;
+        AwaitingAckSince = tick;
     }
 
     /// <summary>Allows another probe, because the last one or its response seems to be lost.</summary>
@@ -189,7 +189,7 @@ internal sealed class Progress(
     /// <summary>Records that the entries up to <paramref name="last"/> are in flight.</summary>
     public void AppendSent(LogIndex last, long bytes, ulong tick)
     {
-        MovedAt = Inflights.Count == 0 ? tick : MovedAt;
+        AwaitingAckSince = Inflights.Count == 0 ? tick : AwaitingAckSince;
         Inflights.Add(last, bytes);
         Next = last.Next;
     }

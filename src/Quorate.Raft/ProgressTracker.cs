@@ -40,6 +40,7 @@ internal sealed class ProgressTracker
     {
         _config = config;
         _values = new ulong[config.Voters.Length + config.OutgoingVoters.Length];
+        // A removed member stays in the list for now; UpdateMembership only marks it as removed.
         var peers = new List<Progress>(_peers);
         foreach (var id in config.AllMembers())
         {
@@ -52,7 +53,7 @@ internal sealed class ProgressTracker
         peers.Sort(static (left, right) => left.Id.CompareTo(right.Id));
         foreach (var peer in peers)
         {
-            peer.Place(config, last, tick);
+            peer.UpdateMembership(config, last, tick);
         }
 
         _peers = [.. peers];
@@ -89,7 +90,7 @@ internal sealed class ProgressTracker
         if (at >= 0)
         {
             var peer = new Progress(id, last, commit, tick, _inflightMessagesMax) { WentBack = true };
-            peer.Place(_config, last, tick);
+            peer.UpdateMembership(_config, last, tick);
             _peers[at] = peer;
         }
     }

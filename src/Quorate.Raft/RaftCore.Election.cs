@@ -24,7 +24,7 @@ public sealed partial class RaftCore
     // Starts the first election timer. If HastensFirstElection is set, the timeout is short, and a sole voter does not
     // wait at all. This cannot disrupt an existing leader: its followers reject the pre-vote, and its first heartbeat
     // restores the normal timeout.
-    private void BeginWaiting()
+    private void StartFirstElectionTimer()
     {
         _earlyElectionCause = _options.HastensFirstElection ? ElectionCause.Start : null;
         RestartTimer();
@@ -139,7 +139,7 @@ public sealed partial class RaftCore
 
     private void StartPreVote(ElectionCause because)
     {
-        EndReads(RefusalReason.NoLeader);
+        RejectPendingReads(RefusalReason.NoLeader);
         _isTimeoutReported = false;
         _leaderHeardAt = 0;
         var asked = _hard.Term.Next;
@@ -178,7 +178,7 @@ public sealed partial class RaftCore
     // the others' votes, append entries, crash, forget the term, and win the same term again with different entries.
     private void Campaign(bool transfer)
     {
-        EndReads(RefusalReason.NoLeader);
+        RejectPendingReads(RefusalReason.NoLeader);
         var from = _hard.Term;
         _hard = new HardState(from.Next, _self);
         _termSince = _tick;
@@ -200,9 +200,9 @@ public sealed partial class RaftCore
     /// Counts the candidate's own vote and restarts the election timer. Called once its term and vote are durable and
     /// its vote requests have been sent.
     /// </summary>
-    private void Release(RoleState.Candidate candidate)
+    private void OnOwnVoteDurable(RoleState.Candidate candidate)
     {
-        candidate.IsReleased = true;
+        candidate.IsVoteDurable = true;
         _timer.Restart();
         candidate.Votes.TryRecord(_self, granted: true);
         CountVotes(candidate);
@@ -211,7 +211,7 @@ public sealed partial class RaftCore
     private void CountVotes(RoleState.Candidate candidate)
     {
         // The vote requests are released only once our own vote is durable. Until then, that vote must not count.
-        if (!candidate.IsReleased)
+        if (!candidate.IsVoteDurable)
         {
             return;
         }

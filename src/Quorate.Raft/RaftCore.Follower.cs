@@ -96,6 +96,7 @@ public sealed partial class RaftCore
         while (held < request.Entries.Count)
         {
             var id = request.Entries[held].Id;
+            // A committed entry counts as held even if it has been trimmed from our log.
             if (id.Index <= _commit)
             {
                 RequireCommittedEqual(id);

@@ -155,6 +155,7 @@ public sealed partial class RaftCore
         var isTransferStarted = leader.StallTransferStartedAt != 0;
         if (!isTransferStarted && leader.Peers.MostAdvancedVoter() is { } voter)
         {
+            // Ask the most up-to-date voter to campaign at once. Step down only if that has no effect.
             leader.StallTransferStartedAt = _tick;
             Report(new RaftFact.GaveWay(voter.Id, _writes.Acknowledged.Next));
             SendNow(new Message.TimeoutNow(_self, voter.Id, _hard.Term));
@@ -191,7 +192,7 @@ public sealed partial class RaftCore
             return;
         }
 
-        Hear(peer);
+        RecordContact(peer);
         if (response.Accepted)
         {
             OnAccepted(leader, peer, response.Index);
@@ -205,15 +206,16 @@ public sealed partial class RaftCore
     // Records a peer's acknowledgement, and returns the peer to normal replication once its log is known to match.
     private void OnAccepted(RoleState.Leader leader, Progress peer, LogIndex acknowledged)
     {
-        if (peer.TryAdvance(acknowledged))
+        var hasAdvanced = peer.TryAdvance(acknowledged);
+        if (hasAdvanced)
         {
-            peer.MovedAt = _tick;
+            peer.AwaitingAckSince = _tick;
             leader.HasNewAcknowledgements = true;
         }
 
         // Track whether the peer keeps up with the log, as a learner must before it is promoted (thesis 4.2.1).
         peer.CheckCatchUpRound(_commit, _tick, (ulong)_options.ElectionTicks);
-        var isBack = peer.State switch
+        var canReplicate = peer.State switch
         {
             // The follower accepted a probing append, so its log matches ours up to the acknowledged index. This holds
             // even if the append had no entries.
@@ -224,7 +226,7 @@ public sealed partial class RaftCore
             _ => false,
         };
 
-        if (isBack)
+        if (canReplicate)
         {
             peer.BecomeReplicate();
             Report(new RaftFact.ReplicateStarted(peer.Id, peer.Next));
@@ -283,7 +285,7 @@ public sealed partial class RaftCore
             return;
         }
 
-        Hear(peer);
+        RecordContact(peer);
         peer.RecordCommit(response.Commit);
         peer.CheckCatchUpRound(_commit, _tick, (ulong)_options.ElectionTicks);
         if (response.ReadRound > peer.EchoedRound)
@@ -292,15 +294,15 @@ public sealed partial class RaftCore
             leader.HasNewEchoes = true;
         }
 
-        ReviveIfStalled(peer, response.Sent, response.Received);
+        ResendIfStalled(peer, response.Sent, response.Received);
     }
 
     // Uses a heartbeat response to detect lost appends or a lost acknowledgement, which would otherwise stall
     // replication forever. Only entries sent before that heartbeat can count as lost; later ones may still be in
     // flight.
-    private void ReviveIfStalled(Progress peer, LogIndex sent, LogIndex received)
+    private void ResendIfStalled(Progress peer, LogIndex sent, LogIndex received)
     {
-        if (_tick - peer.MovedAt < (ulong)_options.HeartbeatTicks)
+        if (_tick - peer.AwaitingAckSince < (ulong)_options.HeartbeatTicks)
         {
             return;
         }
@@ -321,12 +323,12 @@ public sealed partial class RaftCore
             {
                 // Everything arrived, so the acknowledgement may be lost. An empty append asks for another.
                 peer.IsEmptyAppendDue = true;
-                peer.MovedAt = _tick;
+                peer.AwaitingAckSince = _tick;
             }
         }
     }
 
-    private void Hear(Progress peer)
+    private void RecordContact(Progress peer)
     {
         peer.HeardAt = _tick;
         peer.WasHeard = true;

@@ -68,6 +68,8 @@ public sealed partial class RaftCore
         };
     }
 
+    // Returns why the new voters are not ready, or null. A promoted learner must have caught up. Unless the change is
+    // forced, a majority of the new voters must be connected, or the cluster could not commit any more.
     private ConfigRefusal? ValidateMembers(RoleState.Leader leader, ClusterConfig target, bool force)
     {
         var connected = 0;

@@ -163,7 +163,7 @@ public sealed partial class RaftCore
     }
 
     /// <summary>Rejects the pending reads, because the role is changing.</summary>
-    private void EndReads(RefusalReason why)
+    private void RejectPendingReads(RefusalReason why)
     {
         var reads = (_role as RoleState.Leader)?.Reads ?? (_role as RoleState.Follower)?.Reads;
         foreach (var read in reads?.Abandon() ?? [])

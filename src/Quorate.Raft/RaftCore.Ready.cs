@@ -73,9 +73,11 @@ public sealed partial class RaftCore
             }
         }
 
+        // With no append in flight to a voter, there is no acknowledgement to wait for, so write everything.
         return sent == LogIndex.Zero ? _log.LastIndex : sent;
     }
 
+    // Puts one disk write in the next Ready, if there are new entries, a new term or vote, or a snapshot to install.
     private void HandOutWrite()
     {
         var entries = EntriesToWrite();
@@ -98,7 +100,7 @@ public sealed partial class RaftCore
         _next.Write = new LogWrite(id, _hard, isHardStateNew, entries, install, keepsSuffix);
 
         // The state machine has already loaded a snapshot that was found at startup.
-        _next.Install = _install is { HasTables: false } ? install : null;
+        _next.Install = _install is { IsAlreadyLoaded: false } ? install : null;
         _install = null;
     }
 
@@ -132,7 +134,7 @@ public sealed partial class RaftCore
         {
             follower.Acknowledged = index;
             follower.AcknowledgedAfter = _writes.IsIdle ? WriteId.None : _writes.Newest;
-            AddHeld(new Message.AppendResponse(
+            SendAfterPendingWrites(new Message.AppendResponse(
                 _self, follower.Following, _hard.Term, Accepted: true, index, EntryId.Zero));
         }
     }
@@ -148,13 +150,13 @@ public sealed partial class RaftCore
 
         foreach (var message in _held)
         {
-            AddHeld(message);
+            SendAfterPendingWrites(message);
         }
 
         _held.Clear();
     }
 
-    private void AddHeld(Message message)
+    private void SendAfterPendingWrites(Message message)
     {
         if (_writes.IsIdle)
         {

@@ -112,14 +112,14 @@ public sealed partial class RaftCore
             return false;
         }
 
-        var waiting = Math.Min(_log.BytesBetween(peer.Next.Previous, _log.LastIndex), _options.AppendBytes);
+        var nextAppendBytes = Math.Min(_log.BytesBetween(peer.Next.Previous, _log.LastIndex), _options.AppendBytes);
         if (inflights.Count == 0)
         {
             return true;
         }
 
-        var isWorthPipelining = peer.IsFar || waiting == _options.AppendBytes;
-        return isWorthPipelining && inflights.Bytes + waiting <= _options.InflightBytesMax;
+        var isWorthPipelining = peer.IsFar || nextAppendBytes == _options.AppendBytes;
+        return isWorthPipelining && inflights.Bytes + nextAppendBytes <= _options.InflightBytesMax;
     }
 
     private void SendAppend(Progress peer, EntryId previous)

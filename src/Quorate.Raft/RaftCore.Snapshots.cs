@@ -115,13 +115,14 @@ public sealed partial class RaftCore
             RestartLogAfter(snapshot);
         }
 
+        // Drop the pending event about appended entries if the snapshot covers the first of them.
         if (_unreportedFrom <= last.Index)
         {
             _unreportedFrom = LogIndex.Zero;
         }
 
         // The next Ready records the installation in the WAL, and has the state machine load the snapshot's tables.
-        _install = new PendingInstall(snapshot, HasTables: false);
+        _install = new PendingInstall(snapshot, IsAlreadyLoaded: false);
         _snapshot = snapshot;
         _commit = last.Index;
         _handedToApply = last.Index;
@@ -175,7 +176,7 @@ public sealed partial class RaftCore
             return;
         }
 
-        Hear(peer);
+        RecordContact(peer);
 
         var isOfferOpen = peer.State == ProgressState.Snapshot && !peer.IsStreaming;
         if (!isOfferOpen)

@@ -162,7 +162,7 @@ public sealed partial class RaftCore
             return false;
         }
 
-        HearLeader();
+        RecordLeaderContact();
         return true;
     }
 
@@ -204,7 +204,7 @@ public sealed partial class RaftCore
         _role is RoleState.Leader
         || (_leaderHeardAt != 0 && _tick - _leaderHeardAt < (ulong)_options.ElectionTicks);
 
-    private void HearLeader()
+    private void RecordLeaderContact()
     {
         _leaderHeardAt = _tick;
         _contactAt = _tick;
@@ -219,7 +219,7 @@ public sealed partial class RaftCore
     private void BecomeFollower(Term term, NodeId leader, string because)
     {
         Invariant.Holds(term >= _hard.Term, "the term never goes back");
-        EndReads(RefusalReason.NoLeader);
+        RejectPendingReads(RefusalReason.NoLeader);
         if (_role is RoleState.Leader led)
         {
             // For a former leader, the last contact with the cluster is when it last heard from a quorum.
@@ -232,7 +232,7 @@ public sealed partial class RaftCore
             RestartTimer();
         }
 
-        AdoptAtLeast(term);
+        AdoptTermIfHigher(term);
         _leaderHeardAt = 0;
         _role = new RoleState.Follower(leader, _options.PendingReadsMax);
         if (leader != NodeId.None)
@@ -241,7 +241,7 @@ public sealed partial class RaftCore
         }
     }
 
-    private void AdoptAtLeast(Term term)
+    private void AdoptTermIfHigher(Term term)
     {
         if (term > _hard.Term)
         {

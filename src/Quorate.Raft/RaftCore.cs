@@ -68,12 +68,12 @@ public sealed partial class RaftCore
         _options = options;
         _self = options.Self;
         _timer = new ElectionTimer(options, random);
-        _log = StartLog.Build(start, out var voidsLog);
+        _log = StartLog.Build(start, out var discardsLog);
         _lastHeld = start.LastHeld;
         _snapshot = start.Snapshot;
-        _install = voidsLog ? new PendingInstall(start.Snapshot!, HasTables: true) : null;
+        _install = discardsLog ? new PendingInstall(start.Snapshot!, IsAlreadyLoaded: true) : null;
         _hard = start.HardState;
-        _writes = new WritesInFlight(_hard, voidsLog ? LogIndex.Zero : _log.LastIndex);
+        _writes = new WritesInFlight(_hard, discardsLog ? LogIndex.Zero : _log.LastIndex);
         StartedWith = start.PendingSync;
         if (start.PendingSync is { } pending)
         {
@@ -88,8 +88,8 @@ public sealed partial class RaftCore
         // The upper half of a read number is random, to tell our requests from those of an earlier process.
         _readNumber = random.Next() & ~(ulong)uint.MaxValue;
         _role = new RoleState.Follower(NodeId.None, options.PendingReadsMax);
-        AdoptAtLeast(_log.Last.Term);
-        BeginWaiting();
+        AdoptTermIfHigher(_log.Last.Term);
+        StartFirstElectionTimer();
     }
 
     /// <summary>Returns an immutable view of the current state.</summary>
@@ -142,7 +142,7 @@ public sealed partial class RaftCore
 
             // A candidate's election timer does not run while its vote requests wait for an fsync. Otherwise, a slow
             // disk could make it time out and start a second election.
-            case RoleState.Candidate { IsReleased: false }:
+            case RoleState.Candidate { IsVoteDurable: false }:
                 break;
 
             default:
@@ -161,9 +161,9 @@ public sealed partial class RaftCore
 
         switch (_role)
         {
-            case RoleState.Candidate { IsReleased: false } candidate when _writes.DurableHardState == _hard:
+            case RoleState.Candidate { IsVoteDurable: false } candidate when _writes.DurableHardState == _hard:
                 // The vote requests and our own vote were waiting for this write.
-                Release(candidate);
+                OnOwnVoteDurable(candidate);
                 break;
             case RoleState.Leader leader:
                 // Our own durable entries count toward the quorum, so the commit index may advance.
@@ -254,8 +254,8 @@ public sealed partial class RaftCore
     }
 
     /// <summary>
-    /// A snapshot whose installation must be recorded in the log. <paramref name="HasTables"/> means that the state
-    /// machine was already loaded from it.
+    /// A snapshot whose installation must be recorded in the log. <paramref name="IsAlreadyLoaded"/> means that the
+    /// state machine was already loaded from it.
     /// </summary>
-    private sealed record PendingInstall(SnapshotMetadata Snapshot, bool HasTables);
+    private sealed record PendingInstall(SnapshotMetadata Snapshot, bool IsAlreadyLoaded);
 }

@@ -72,13 +72,13 @@ internal static class RaftInvariants
             return;
         }
 
-        var open = 0;
+        var uncommitted = 0;
         foreach (var config in core.Log.Configs)
         {
-            open += config.Index > core.CommitIndex ? 1 : 0;
+            uncommitted += config.Index > core.CommitIndex ? 1 : 0;
         }
 
-        Invariant.Holds(open <= 1, "one change of the configuration is under way at a time");
+        Invariant.Holds(uncommitted <= 1, "one change of the configuration is under way at a time");
     }
 
     private static void CheckLeader(RaftCore core, RoleState.Leader leader)

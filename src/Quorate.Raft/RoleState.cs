@@ -51,7 +51,7 @@ internal abstract class RoleState
         /// Whether the term and vote are durable. Only then does the candidate send its vote requests, count its own
         /// vote and start its election timer.
         /// </summary>
-        public bool IsReleased { get; set; }
+        public bool IsVoteDurable { get; set; }
     }
 
     /// <summary>The state of a leader.</summary>

@@ -5,10 +5,10 @@ internal static class StartLog
 {
     /// <summary>
     /// Builds the log at startup. If the entries on disk do not match the snapshot's last entry, they are discarded and
-    /// the log restarts after the snapshot. In that case <paramref name="voidsLog"/> is true, and the caller must
+    /// the log restarts after the snapshot. In that case <paramref name="discardsLog"/> is true, and the caller must
     /// record a snapshot installation in the WAL.
     /// </summary>
-    public static RaftLog Build(RaftStart start, out bool voidsLog)
+    public static RaftLog Build(RaftStart start, out bool discardsLog)
     {
         var snapshot = start.Snapshot;
         Require(
@@ -28,8 +28,8 @@ internal static class StartLog
             log.Append(header);
         }
 
-        voidsLog = snapshot is not null && !log.Matches(snapshot.Last);
-        if (voidsLog)
+        discardsLog = snapshot is not null && !log.Matches(snapshot.Last);
+        if (discardsLog)
         {
             log.RestartAfter(snapshot!);
         }

@@ -106,13 +106,14 @@ public sealed partial class DataDirectory
             _facts.Add(new StorageFact.DamageMended(PathOf(IdentityFile.Name), $"in one of its two copies, {fault}"));
         }
 
+        // A damaged peers file cannot be repaired here, so set it aside and report it.
         if (_peersDamage is { What: var what })
         {
             _facts.Add(new StorageFact.DamageFound(new DamagedFiles(_files, Path).SetAside(_content.Life.Peers), what));
         }
 
         // Mark the directory's creation as complete, then remove temporary files and unused generations.
-        Inventory.Finished();
+        Inventory.MarkComplete();
         Inventory.Clean(_content.Life);
         Inventory.ReportUnknown();
         _isWritable = true;
@@ -141,7 +142,7 @@ public sealed partial class DataDirectory
         _volumes.PrepareFirst(start.WalDirectory);
         start.Make(_files, Path, _content.Life, Identity.Log);
         AtomicFile.Write(_files, Path, IdentityFile.Name, _content.ToBytes());
-        Inventory.Finished();
+        Inventory.MarkComplete();
         Inventory.ReportUnknown();
         _isWritable = true;
     }

@@ -149,7 +149,8 @@ internal sealed class DirectoryInventory(IFileSystem files, string path, FactLis
     }
 
     /// <summary>
-    /// Marks the directory as being created. Until <see cref="Finished"/>, startup ignores and removes its contents.
+    /// Marks the directory as being created. Until <see cref="MarkComplete"/>, startup ignores and removes its
+    /// contents.
     /// </summary>
     public void Begin()
     {
@@ -165,7 +166,7 @@ internal sealed class DirectoryInventory(IFileSystem files, string path, FactLis
     /// <summary>
     /// Marks the directory as complete. Its identity file and all files that it refers to are durable by now.
     /// </summary>
-    public void Finished()
+    public void MarkComplete()
     {
         var mark = PathOf(Unfinished);
         if (files.FileExists(mark))
@@ -228,7 +229,8 @@ internal sealed class DirectoryInventory(IFileSystem files, string path, FactLis
     private void Remove(string name)
     {
         using var volumes = new WalVolumes(files, path);
-        if (volumes.TryRemove(name))
+        var wasOnWalVolume = volumes.TryRemove(name);
+        if (wasOnWalVolume)
         {
             return;
         }

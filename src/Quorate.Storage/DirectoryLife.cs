@@ -34,6 +34,7 @@ internal readonly record struct DirectoryLife(int Number)
                 return First;
             }
 
+            // Later generations have a suffix, as in "wal-2". Only the exact form that NameOf writes counts.
             if (name.StartsWith(kind + "-", StringComparison.Ordinal)
                 && TryReadNumber(name.AsSpan(kind.Length + 1), out var number)
                 && new DirectoryLife(number).NameOf(kind) == name)

@@ -103,6 +103,7 @@ internal sealed record IdentityFile(DirectoryIdentity Identity, DirectoryLife Li
         {
             var intact = firstFault is null ? bytes : secondCopy;
             var version = VersionOf(intact);
+            // Note a damaged copy, so that it is repaired later. Older formats have no second copy to miss.
             var fault = version >= FirstWithTwoCopies ? firstFault ?? secondFault : null;
             return Decode(path, intact) with { Fault = fault, Format = version };
         }

@@ -198,6 +198,7 @@ public sealed class LogArena
         }
     }
 
+    // Frees the oldest chunks and forgets their records. A few buffers of the standard size are kept for reuse.
     private void Release(long cacheBytes)
     {
         while (_chunks.TryPeek(out var oldest) && CanRelease(oldest, cacheBytes))

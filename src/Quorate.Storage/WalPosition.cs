@@ -40,6 +40,7 @@ internal sealed class WalPosition(IFileSystem files, string walPath, string snap
         }
         else if (lastHeld == EntryId.Zero)
         {
+            // The member has never lost its log, so the WAL must reach every snapshot that it took itself.
             evidence = FindOwnSnapshotAfter(wal.FirstGroup.Mark.Index, hasPosition: saved > 0);
         }
 

@@ -24,10 +24,10 @@ internal sealed class WalVolumes(IFileSystem files, string path) : IDisposable
 
     /// <summary>Whether an entry of the data directory is a volume. A copy of one is a plain folder.</summary>
     public bool IsVolume(string name) =>
-        _disk is not null && IsWal(name) && FindParent(name) is null && (IsRedirected(name) || HasNested(name));
+        _disk is not null && IsWal(name) && FindHostVolume(name) is null && (IsRedirected(name) || HoldsLaterWal(name));
 
     /// <summary>The volume that holds a generation's WAL, or null.</summary>
-    public string? Of(DirectoryLife life) => IsVolume(life.Wal) ? life.Wal : FindParent(life.Wal);
+    public string? Of(DirectoryLife life) => IsVolume(life.Wal) ? life.Wal : FindHostVolume(life.Wal);
 
     /// <summary>Whether a generation's WAL is in the given folder.</summary>
     public bool IsIn(DirectoryLife life, string folder)
@@ -50,6 +50,7 @@ internal sealed class WalVolumes(IFileSystem files, string path) : IDisposable
 
         if (IsVolume(first.Wal))
         {
+            // The WAL folder is already a link or a mount point.
             RequireMounted(first.Wal);
             Lock(first.Wal, PathOf(first.Wal));
         }
@@ -135,7 +136,8 @@ internal sealed class WalVolumes(IFileSystem files, string path) : IDisposable
             }
         }
 
-        foreach (var volume in files.List(path).Where(name => HasNested(name) && _disk.DirectoryExists(PathOf(name))))
+        var hostVolumes = files.List(path).Where(name => HoldsLaterWal(name) && _disk.DirectoryExists(PathOf(name)));
+        foreach (var volume in hostVolumes)
         {
             Lock(volume, PathOf(volume));
         }
@@ -157,7 +159,7 @@ internal sealed class WalVolumes(IFileSystem files, string path) : IDisposable
     /// <summary>Deletes the WAL of an old generation if it is on a volume. Returns false for any other entry.</summary>
     public bool TryRemove(string name)
     {
-        if (FindParent(name) is { } volume)
+        if (FindHostVolume(name) is { } volume)
         {
             var folder = PathOf(Path.Join(volume, name));
             if (_disk!.DirectoryExists(folder))
@@ -172,7 +174,7 @@ internal sealed class WalVolumes(IFileSystem files, string path) : IDisposable
         }
 
         // A volume with no later generation in it is no longer in use here, and may have been given to another member.
-        if (HasNested(name))
+        if (HoldsLaterWal(name))
         {
             DeleteLog(PathOf(name));
         }
@@ -197,11 +199,11 @@ internal sealed class WalVolumes(IFileSystem files, string path) : IDisposable
 
     private bool IsRedirected(string name) => TargetOf(name) is not null || _disk?.IsMountPoint(PathOf(name)) == true;
 
-    private bool HasNested(string name) =>
-        _disk is not null && IsWal(name) && files.List(path).Any(other => FindParent(other) == name);
+    private bool HoldsLaterWal(string name) =>
+        _disk is not null && IsWal(name) && files.List(path).Any(other => FindHostVolume(other) == name);
 
     // If a WAL folder is a link into another generation's volume, as in wal-2 -> wal/wal-2, returns that volume.
-    private string? FindParent(string name)
+    private string? FindHostVolume(string name)
     {
         if (!IsWal(name))
         {

@@ -43,7 +43,9 @@ internal sealed class CommandApplier(WriteBatch batch)
         batch.EndEntry(entry);
         return result with
         {
+            // A retry reports the revision of its first attempt.
             Revision = result.IsReplayed ? result.Revision : batch.Revision,
+            // The caller needs the claims (key reservations and compaction pins) to find what blocked the command.
             Claims = result.Error is ApplyError.Reserved or ApplyError.Pinned or ApplyError.TooManyClaims
                 ? batch.Tables.Claims
                 : null,

@@ -81,6 +81,7 @@ internal static class CommandPolicy
         or CommandFormat.Txn or CommandFormat.Commit or CommandFormat.Claim or CommandFormat.LeaseGrant
         or CommandFormat.Downgrade or CommandFormat.Auth or CommandFormat.Policy or CommandFormat.Purge;
 
+    // Returns whether the user may run the command, or null if the command is malformed.
     private static bool? Allows(UserPermissions user, byte kind, ReadOnlyMemory<byte> body, WriteBatch batch)
     {
         if (kind == CommandFormat.Put)

@@ -24,18 +24,18 @@ internal sealed unsafe class Compactor(KvTable table)
     private const int BetweenPasses = -1;
 
     private readonly RevisionLog _log = table.Log;
-    private (HistoryFloors Floors, long Batch)? _noted;
+    private (HistoryFloors Floors, long Batch)? _pendingFloors;
 
-    // History below _floors (the compact revision of each key range) is being reclaimed. _since is the number of the
-    // write batch that set these floors. Read views of that batch or a later one never read the reclaimed history.
+    // History below _floors (the compact revision of each key range) is being reclaimed. _floorsBatch is the number of
+    // the write batch that set these floors. Read views of that batch or a later one never read the reclaimed history.
     private HistoryFloors _floors = HistoryFloors.None;
-    private long _since;
+    private long _floorsBatch;
 
     // A pass examines the memory chunks in order. _at is the index of the next chunk, or BetweenPasses. The pass
-    // skips chunks that read views from before the compaction still use. _heldBy identifies the newest of those views
-    // by its write batch number.
+    // skips chunks that read views from before the compaction still use. _blockingView identifies the newest of those
+    // views by its write batch number.
     private int _at = BetweenPasses;
-    private long _heldBy;
+    private long _blockingView;
     private bool _wantsPass;
 
     // A run is a sequence of adjacent sparse chunks that are merged into one. _runParts counts the chunks still to be
@@ -59,7 +59,7 @@ internal sealed unsafe class Compactor(KvTable table)
     /// </summary>
     public void Note(HistoryFloors floors, long batch)
     {
-        _noted = (floors, batch);
+        _pendingFloors = (floors, batch);
         _isPassPending = true;
     }
 
@@ -84,7 +84,8 @@ internal sealed unsafe class Compactor(KvTable table)
 
     /// <summary>Whether calling <c>Step</c> now would do any work.</summary>
     public bool HasWork(List<long> pins) =>
-        _at != BetweenPasses || _wantsPass || _noted is not null || NewestBefore(_since, pins) < _heldBy;
+        _at != BetweenPasses || _wantsPass || _pendingFloors is not null
+            || NewestBefore(_floorsBatch, pins) < _blockingView;
 
     private static long NewestBefore(long batch, List<long> pins)
     {
@@ -101,22 +102,22 @@ internal sealed unsafe class Compactor(KvTable table)
     private bool TryFindRun(int bytesMax, List<long> pins)
     {
         // Adopt the floors of the latest compaction here, because they must not change while a run is rewritten.
-        if (_noted is { } noted)
+        if (_pendingFloors is { } pending)
         {
-            (_floors, _since) = noted;
-            _noted = null;
+            (_floors, _floorsBatch) = pending;
+            _pendingFloors = null;
             _wantsPass = true;
         }
 
         if (_at == BetweenPasses)
         {
             _at = 0;
-            _heldBy = 0;
+            _blockingView = 0;
             _wantsPass = false;
         }
 
-        // `pins` has the write batch numbers of the open read views, and _since is the batch of the compaction.
-        var newestOldView = NewestBefore(_since, pins);
+        // `pins` has the write batch numbers of the open read views, and _floorsBatch is the batch of the compaction.
+        var newestOldView = NewestBefore(_floorsBatch, pins);
         for (var examined = 0L; examined < bytesMax; _at++)
         {
             // End the pass before the last chunk, because that chunk is still being written.
@@ -130,7 +131,7 @@ internal sealed unsafe class Compactor(KvTable table)
             if (_log[_at].Chunk.BornIn <= newestOldView)
             {
                 // A view from before the compaction may still read this chunk, so leave it for a later pass.
-                _heldBy = Math.Max(_heldBy, newestOldView);
+                _blockingView = Math.Max(_blockingView, newestOldView);
                 examined++;
                 continue;
             }
@@ -146,7 +147,7 @@ internal sealed unsafe class Compactor(KvTable table)
 
     private bool IsSparse(in ChunkPart part)
     {
-        var mayFreeHalf = part.Chunk.DoubtfulBytes * 2 >= part.Bytes;
+        var mayFreeHalf = part.Chunk.ReclaimableBytes * 2 >= part.Bytes;
         return mayFreeHalf || part.Bytes <= _log.ChunkBytes / SmallChunkDivisor;
     }
 
@@ -298,7 +299,7 @@ internal sealed unsafe class Compactor(KvTable table)
         if (record->SupersededAt != 0 || record->IsTombstone)
         {
             // A later compaction may free this record.
-            target.DoubtfulBytes += bytes;
+            target.ReclaimableBytes += bytes;
         }
     }
 

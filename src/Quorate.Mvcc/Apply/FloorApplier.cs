@@ -83,15 +83,16 @@ internal sealed unsafe class FloorApplier(WriteBatch batch)
 
     // Compacts every key range to the given revision, and the ranges of one limited prefix further. A range stops at
     // an earlier revision if its retention policy still requires the history.
-    private void Advance(FloorTable table, Revision compaction, long nowMs, CompactPrefixCommand? further = null)
+    private void Advance(
+        FloorTable table, Revision compaction, long nowMs, CompactPrefixCommand? prefixCompaction = null)
     {
         var policies = batch.Tables.Policies;
         var compact = Math.Max(compaction.Value, batch.CompactRevision.Value);
         var hasRetention = policies.Prefixes.Any(static policy => policy.KeepHistorySeconds > 0);
 
         // The index of the policy whose prefix is compacted further; negative if there is none.
-        var account = further is null ? -1 : policies.SearchPrefix(further.Prefix.Span);
-        var hasOneFloor = !hasRetention && batch.Floors.IsUniform && account < 0;
+        var limitPolicy = prefixCompaction is null ? -1 : policies.SearchPrefix(prefixCompaction.Prefix.Span);
+        var hasOneFloor = !hasRetention && batch.Floors.IsUniform && limitPolicy < 0;
         if (hasOneFloor)
         {
             batch.RaiseFloors(table.WithClock(0), new Revision(compact));
@@ -106,13 +107,13 @@ internal sealed unsafe class FloorApplier(WriteBatch batch)
 
         // Ranges with the same retention and revision share a target, because finding one searches the history.
         var targets = new SortedDictionary<(long Seconds, long UpTo), FloorRange>();
-        var ranges = Split(policies.BoundsOf(one => one.KeepHistorySeconds > 0 || (account >= 0 && one.HasLimit)));
+        var ranges = Split(policies.BoundsOf(one => one.KeepHistorySeconds > 0 || (limitPolicy >= 0 && one.HasLimit)));
         for (var at = 0; at < ranges.Count; at++)
         {
             var policy = policies.Innermost(ranges[at].Start);
-            var isFurther = account >= 0 && policies.NearestLimited(policy) == account;
+            var isInCompactedPrefix = limitPolicy >= 0 && policies.NearestLimited(policy) == limitPolicy;
             var seconds = policies.RetentionAt(policy);
-            var upTo = isFurther ? further!.Revision : compaction.Value;
+            var upTo = isInCompactedPrefix ? prefixCompaction!.Revision : compaction.Value;
             if (!targets.TryGetValue((seconds, upTo), out var target))
             {
                 var floor = seconds == 0 ? upTo : Math.Min(FindLastBefore(nowMs - (seconds * 1000)), upTo);
@@ -167,6 +168,8 @@ internal sealed unsafe class FloorApplier(WriteBatch batch)
         var floor = floors.HighestOf(keys.Key.Span, keys.RangeEnd.Span);
         foreach (var latest in history.In(keys))
         {
+            // Compaction discards a put at the revision that replaces it, and a tombstone one revision after its own. A
+            // live key with no older version needs no compaction.
             var needed = latest.IsDelete ? latest.Revision + 1 : latest.Older switch
             {
                 null => floor,

@@ -37,14 +37,14 @@ internal static class LeaseApplier
         var exists = batch.Tables.Leases.TryGet(id, out var lease);
         return kind switch
         {
-            CommandFormat.LeaseGrant => Grant(batch, exists, new Lease(id, Second(body), index)),
+            CommandFormat.LeaseGrant => Grant(batch, exists, new Lease(id, ReadAfterId(body), index)),
             _ when !exists => new ApplyResult { Error = ApplyError.LeaseNotFound },
             CommandFormat.LeaseRenew => new ApplyResult { Lease = RenewAll(batch, new([id]), index).Renewed![0] },
-            _ => Revoke(batch, lease, (ulong)Second(body)),
+            _ => Revoke(batch, lease, (ulong)ReadAfterId(body)),
         };
     }
 
-    private static long Second(ReadOnlySpan<byte> body) => BinaryPrimitives.ReadInt64LittleEndian(body[IdBytes..]);
+    private static long ReadAfterId(ReadOnlySpan<byte> body) => BinaryPrimitives.ReadInt64LittleEndian(body[IdBytes..]);
 
     private static ApplyResult Grant(WriteBatch batch, bool exists, Lease lease)
     {

@@ -30,6 +30,7 @@ internal sealed unsafe class LimitCheck
         }
 
         var before = PrefixUsage.Of(batch.Find(put.Key));
+        // The key counts toward every enclosing prefix, so check each, from the innermost outward.
         for (; at >= 0; at = batch.Tables.Policies.Parent(at))
         {
             if (batch.Usage.Check(at, PrefixUsage.After(put, before) - before) is { } exceeded)
@@ -44,6 +45,7 @@ internal sealed unsafe class LimitCheck
     /// <summary>Checks puts and range deletes, which take effect in the given order.</summary>
     public static ExceededLimit? Of(WriteBatch batch, List<Command> writes) => new LimitCheck(batch).Run(writes);
 
+    // Returns a prefix limit that the writes would exceed together, or null.
     private ExceededLimit? Run(List<Command> writes)
     {
         // Collect the distinct keys that are put under a policy, in key order.

@@ -34,6 +34,7 @@ internal struct TxnEvaluator(
         }
 
         ReadStoredValues();
+        // The first step is the outermost transaction. Its reads stay pending, and run after all its writes.
         var result = RunTxn(plan.Steps[_at++]);
         return _hasPendingReads ? new ApplyResult { Pending = new(result!) } : new ApplyResult { Txn = result };
     }
@@ -101,6 +102,7 @@ internal struct TxnEvaluator(
         }
     }
 
+    // Runs the chosen branch, and records the choice for retries. Returns null if no client of this node is waiting.
     private TxnResult? RunTxn(Step txn)
     {
         trace.Add(txn.Succeeded ? 1 : 0);

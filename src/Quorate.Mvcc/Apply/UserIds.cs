@@ -18,7 +18,7 @@ internal static class UserIds
     /// and the user's name. Otherwise it is the request id itself.
     /// </summary>
     public static UInt128 ScopeRequest(WriteBatch batch, ReadOnlySpan<byte> principal, UInt128 id) =>
-        Applies(batch, principal) ? Hash(principal, id) : id;
+        UsesPerUserIds(batch, principal) ? Hash(principal, id) : id;
 
     /// <summary>
     /// Finds the stored result of a request. It looks under the user's own request ids first, then under the anonymous
@@ -45,7 +45,7 @@ internal static class UserIds
     /// </summary>
     public static Command? ScopeClaims(WriteBatch batch, ReadOnlySpan<byte> principal, Command? command)
     {
-        if (!Applies(batch, principal) || command is CommitCommand { TransactionId: 0 }
+        if (!UsesPerUserIds(batch, principal) || command is CommitCommand { TransactionId: 0 }
             || batch.Tables.Auth.PermissionsOf(Encoding.UTF8.GetString(principal)).IsRoot)
         {
             return command;
@@ -60,7 +60,7 @@ internal static class UserIds
         };
     }
 
-    private static bool Applies(WriteBatch batch, ReadOnlySpan<byte> principal) =>
+    private static bool UsesPerUserIds(WriteBatch batch, ReadOnlySpan<byte> principal) =>
         !principal.IsEmpty && batch.FeatureLevel >= Level && batch.Tables.Auth.IsEnabled;
 
     // Never returns 0, because a transaction id of 0 means "no transaction".

@@ -11,7 +11,7 @@ internal sealed class WriteReplay(WriteSlots.Row first, ReadFloors floors)
     private ReadPosition _position = new(first.Before, Changes: 0);
     private int _at;
     private bool _hasReads;
-    private bool _isLost;
+    private bool _cannotRebuild;
 
     /// <summary>
     /// Rebuilds the result of the original write. <c>wantsResult</c> is true if a caller on this member is waiting. It
@@ -19,15 +19,15 @@ internal sealed class WriteReplay(WriteSlots.Row first, ReadFloors floors)
     /// </summary>
     public ApplyResult Run(Command? command, bool wantsResult)
     {
-        // Rebuilding the operations also advances _position, and sets _isLost and _hasReads.
-        var plan = first.Error != ApplyError.None ? null : command switch
+        // Rebuilding the operations also advances _position, and sets _cannotRebuild and _hasReads.
+        var rebuilt = first.Error != ApplyError.None ? null : command switch
         {
             PutCommand put => Put(put),
             DeleteRangeCommand delete => Delete(delete),
             TxnCommand txn => Txn(txn),
             _ => null,
         };
-        if (_isLost)
+        if (_cannotRebuild)
         {
             return new ApplyResult { Error = ApplyError.RequestIdForgotten };
         }
@@ -39,8 +39,8 @@ internal sealed class WriteReplay(WriteSlots.Row first, ReadFloors floors)
             Exceeded = first.Exceeded,
             Revision = _position.Visible,
             Deleted = command is DeleteRangeCommand ? _position.Changes : 0,
-            Txn = _hasReads ? null : plan as TxnResult,
-            Pending = _hasReads && wantsResult ? new PendingResult(plan!) : null,
+            Txn = _hasReads ? null : rebuilt as TxnResult,
+            Pending = _hasReads && wantsResult ? new PendingResult(rebuilt!) : null,
         };
     }
 
@@ -77,7 +77,7 @@ internal sealed class WriteReplay(WriteSlots.Row first, ReadFloors floors)
     {
         var revision = read.Query.Revision > 0 ? new Revision(read.Query.Revision) : first.Before;
         _hasReads = true;
-        _isLost |= revision < floors.Of(read.Query) || revision > first.Before;
+        _cannotRebuild |= revision < floors.Of(read.Query) || revision > first.Before;
         return read;
     }
 
@@ -91,7 +91,7 @@ internal sealed class WriteReplay(WriteSlots.Row first, ReadFloors floors)
     private long NextNumber()
     {
         var number = WriteTrace.Read(first.Trace, ref _at);
-        _isLost |= number is null;
+        _cannotRebuild |= number is null;
         return number ?? 0;
     }
 }

@@ -18,7 +18,7 @@ internal static class CommandCost
     {
         // A command with a request id counts as unbounded, because its cost depends on the table that detects duplicate
         // requests (SessionTable).
-        if (command is not [CommandFormat.Version, _, var flags, ..] || !CommandHead.ArePlain(flags))
+        if (command is not [CommandFormat.Version, _, var flags, ..] || !CommandHead.AreKnownWithoutRequestId(flags))
         {
             return Unbounded;
         }
@@ -50,13 +50,14 @@ internal static class CommandCost
             return Unbounded;
         }
 
+        // The body begins with three counts: compares, success operations and failure operations.
         var compares = NumberAt(body, 0);
         var operations = NumberAt(body, 1) + NumberAt(body, 2);
         body = body[CommandFormat.TxnFixedBytes..];
         var count = 0;
         for (; count < compares + operations; count++)
         {
-            var length = count < compares ? MeasureBriefCompare(body) : MeasureBriefOperation(body);
+            var length = count < compares ? LengthIfCheapCompare(body) : LengthIfCheapOperation(body);
             if (length == 0 || length > body.Length)
             {
                 return Unbounded;
@@ -69,7 +70,7 @@ internal static class CommandCost
     }
 
     // Returns the encoded length of a compare on a numeric field of one key, and 0 for any other compare.
-    private static long MeasureBriefCompare(ReadOnlySpan<byte> compare)
+    private static long LengthIfCheapCompare(ReadOnlySpan<byte> compare)
     {
         if (compare.Length < CommandFormat.CompareFixedBytes || compare[0] == (byte)CompareTarget.Value)
         {
@@ -84,8 +85,9 @@ internal static class CommandCost
     // Returns an operation's encoded length if it is cheap to apply, and otherwise 0. Puts without IgnoreValue and
     // single-key deletes are cheap. So are all reads, because they run after apply, on the member that responds to the
     // client.
-    private static long MeasureBriefOperation(ReadOnlySpan<byte> operation) => operation switch
+    private static long LengthIfCheapOperation(ReadOnlySpan<byte> operation) => operation switch
     {
+        // Four length bytes follow the kind. In a delete, the four zeros are the length of an empty range end.
         [CommandFormat.Put, _, _, _, _, .. var put] when IsPlainPut(put) => MeasureOperation(operation),
         [CommandFormat.DeleteRange, _, _, _, _, _, _, _, _, _, 0, 0, 0, 0, ..] => MeasureOperation(operation),
         [CommandFormat.Range, _, _, _, _, ..] => MeasureOperation(operation),

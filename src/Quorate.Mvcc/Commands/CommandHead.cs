@@ -42,7 +42,7 @@ public readonly record struct CommandHead(
         HasStamp(source) ? Stamp.Read(source[CommandFormat.HeadBytes..]) : default;
 
     /// <summary>Whether all header flags are known to this build, and the request id flag is not set.</summary>
-    internal static bool ArePlain(byte flags) =>
+    internal static bool AreKnownWithoutRequestId(byte flags) =>
         (flags & ~(CommandFormat.PrincipalFlag | CommandFormat.WriteIdFlag | CommandFormat.StampFlag)) == 0;
 
     /// <summary>Whether an encoded command has a request id.</summary>

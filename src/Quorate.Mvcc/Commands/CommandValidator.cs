@@ -37,7 +37,7 @@ public static partial class CommandValidator
             CommitCommand commit => ValidateCommit(commit, bounds),
             ClaimCommand claim => ValidateClaim(claim),
             ReleaseCommand or ForgetCommand or CorrectClockCommand or AuthCommand or PolicyCommand => null,
-            TxnCommand txn => ValidateTxn(txn, bounds.TxnOperationsMax, depth: 1) ?? CheckWhole(txn, bounds),
+            TxnCommand txn => ValidateTxn(txn, bounds.TxnOperationsMax, depth: 1) ?? ValidateWithNested(txn, bounds),
             CompactCommand or AlarmCommand or DowngradeCommand => null,
             LeaseGrantCommand or LeaseRenewCommand or LeaseRevokeCommand => null,
             MemberPublishCommand publish => ValidatePublish(publish),
@@ -102,7 +102,7 @@ public static partial class CommandValidator
 
     // Checks a transaction together with all its nested ones. Each may be within the operation limit while their total
     // is far above it, so the total has its own limit.
-    private static CommandFault? CheckWhole(TxnCommand txn, CommandBounds bounds)
+    private static CommandFault? ValidateWithNested(TxnCommand txn, CommandBounds bounds)
     {
         if (TxnSize.Of(txn).Exceeds(TxnSize.Limit(bounds.TxnOperationsMax)))
         {

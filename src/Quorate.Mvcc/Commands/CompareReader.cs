@@ -58,6 +58,7 @@ internal readonly ref struct CompareReader
             RangeEnd = bytes[(int)keyEnd..(int)valueStart],
             Value = bytes[(int)valueStart..(int)valueEnd],
         };
+        // Both enums must be in range, and the operand that the target does not use must be unset.
         return compare.Target <= CompareTarget.Lease && compare.Relation <= CompareRelation.NotEqual
             && (compare.Target == CompareTarget.Value ? compare.Number == 0 : compare.Value.IsEmpty);
     }

@@ -109,6 +109,7 @@ internal sealed class DuplicateKeyCheck
             && operations.OfType<TxnOperation.Put>().All(put => TryAddPut(put.Command.Key.Span));
     }
 
+    // Records which of the put keys a delete covers, as a range of positions in the sorted _keys.
     private void AddDelete(DeleteRangeCommand delete)
     {
         var from = PositionOf(delete.Key.Span);

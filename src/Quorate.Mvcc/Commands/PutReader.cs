@@ -37,7 +37,7 @@ internal readonly ref struct PutReader
     public static int FindPlainBody(ReadOnlySpan<byte> payload) => payload switch
     {
         [CommandFormat.Version, CommandFormat.Put, 0, ..] => CommandFormat.HeadBytes,
-        [CommandFormat.Version, CommandFormat.Put, var flags, ..] when CommandHead.ArePlain(flags) =>
+        [CommandFormat.Version, CommandFormat.Put, var flags, ..] when CommandHead.AreKnownWithoutRequestId(flags) =>
             CommandHead.TryRead(payload, out _, out _, out _),
         _ => 0,
     };

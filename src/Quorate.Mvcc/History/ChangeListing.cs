@@ -16,7 +16,7 @@ internal sealed class ChangeListing
 
     // The matching changes of the revision being scanned. A revision may have too many to fit in memory, so only those
     // with the lowest keys are kept: enough to fill the page, plus one.
-    private readonly PriorityQueue<KeptVersion, KeptVersion> _first = new(LastKeyFirst);
+    private readonly PriorityQueue<KeptVersion, KeptVersion> _lowestKeys = new(LastKeyFirst);
     private long _matches;
     private HistoryToken _position;
 
@@ -88,6 +88,7 @@ internal sealed class ChangeListing
         {
             if (revision != _position.To)
             {
+                // The source runs from newest to oldest, and _position.To is the revision collected so far.
                 var fitsOnPage = FinishRevision();
                 if (!fitsOnPage)
                 {
@@ -102,6 +103,7 @@ internal sealed class ChangeListing
             }
 
             visits++;
+            // A visit without a change, such as one to a key outside the scope, only counts toward the scan limit.
             if (visited is not { } change)
             {
                 continue;
@@ -123,11 +125,11 @@ internal sealed class ChangeListing
     {
         if (_matches++ > _query.PageSize - _page.Pairs.Count)
         {
-            _first.EnqueueDequeue(change, change);
+            _lowestKeys.EnqueueDequeue(change, change);
         }
         else
         {
-            _first.Enqueue(change, change);
+            _lowestKeys.Enqueue(change, change);
         }
     }
 
@@ -135,10 +137,10 @@ internal sealed class ChangeListing
     private bool FinishRevision()
     {
         // The queue returns the highest key first, so fill the array from its end.
-        var changes = _matches == 0 ? [] : new KeptVersion[_first.Count];
+        var changes = _matches == 0 ? [] : new KeptVersion[_lowestKeys.Count];
         for (var i = changes.Length - 1; i >= 0; i--)
         {
-            changes[i] = _first.Dequeue();
+            changes[i] = _lowestKeys.Dequeue();
         }
 
         var listedEarlier = _position.State;

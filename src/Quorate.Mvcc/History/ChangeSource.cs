@@ -59,7 +59,7 @@ internal static class ChangeSource
             var (place, end) = view.Reader.Seek(range.Key.Span, range.RangeEnd.Span);
             while (!place.IsAt(end) && visits <= visitsMax)
             {
-                place.PassLeaf(end, out var keys);
+                place.SkipLeaf(end, out var keys);
                 visits += keys * VisitsPerKey;
             }
         }

@@ -22,19 +22,20 @@ internal static unsafe class CompactionSearch
 
     /// <summary>Returns the revision to compact to, or null if no compaction should run.</summary>
     /// <param name="view">The store.</param>
-    /// <param name="account">The index of the limited prefix to compact, or -1 for all keys.</param>
+    /// <param name="limitPolicy">The index of the limited prefix to compact, or -1 for all keys.</param>
     /// <param name="upTo">The highest revision to return.</param>
     /// <param name="amount">What to free.</param>
-    public static long? Find(ReadView view, int account, long upTo, HistoryAmount amount)
+    public static long? Find(ReadView view, int limitPolicy, long upTo, HistoryAmount amount)
     {
         var root = view.Root;
         var policies = root.Tables.Policies;
-        var compactedTo = FindStart(root, account);
+        var compactedTo = FindStart(root, limitPolicy);
         if (compactedTo is not { } from || upTo <= from)
         {
             // Only history that a retention policy keeps can be left. The state machine alone knows how much of that
             // has expired, so a prefix with such a policy is compacted anyway.
-            var mayHaveExpiredHistory = account >= 0 && (compactedTo is null || HasRetention(policies, account));
+            var mayHaveExpiredHistory =
+                limitPolicy >= 0 && (compactedTo is null || HasRetention(policies, limitPolicy));
             return mayHaveExpiredHistory ? upTo : null;
         }
 
@@ -44,7 +45,7 @@ internal static unsafe class CompactionSearch
             return upTo;
         }
 
-        var revision = Scan(view, account, from, upTo, amount);
+        var revision = Scan(view, limitPolicy, from, upTo, amount);
         if (revision is not { } end)
         {
             return null;
@@ -57,8 +58,8 @@ internal static unsafe class CompactionSearch
         }
 
         // Stop before the first mass delete, so that it can still be undone.
-        var massDelete = MassDeletes.FindStart(view, from, end, deletedMax, key => Covers(policies, account, key));
-        return massDelete is { } start ? Scan(view, account, from, start - 1, amount) : end;
+        var massDelete = MassDeletes.FindStart(view, from, end, deletedMax, key => Covers(policies, limitPolicy, key));
+        return massDelete is { } start ? Scan(view, limitPolicy, from, start - 1, amount) : end;
     }
 
     // Whether the running totals in the records prove, without a scan, that compacting to upTo frees too little.
@@ -75,8 +76,9 @@ internal static unsafe class CompactionSearch
     }
 
     // Adds up what each revision frees, oldest first, and returns the last one to compact, or null.
+    // It frees amount.Least bytes if it can, and continues toward amount.Most while no revision is too large.
     // A put frees the key's previous version at its own revision. A tombstone is freed one revision later.
-    private static long? Scan(ReadView view, int account, long from, long upTo, HistoryAmount amount)
+    private static long? Scan(ReadView view, int limitPolicy, long from, long upTo, HistoryAmount amount)
     {
         var root = view.Root;
         var reader = view.Reader;
@@ -94,7 +96,7 @@ internal static unsafe class CompactionSearch
             for (; record is not null && record->ModRevision == revision; record = scan.Next(), recordsLeft--)
             {
                 var key = Record.Key(record);
-                if (Covers(root.Tables.Policies, account, key))
+                if (Covers(root.Tables.Policies, limitPolicy, key))
                 {
                     var floor = root.Floors.Of(key);
                     var previous = reader.Previous(record, floor);
@@ -121,22 +123,23 @@ internal static unsafe class CompactionSearch
         int SizeOf(Record* version) => amount.CountsValues ? version->Cost : Record.CostOf(version->KeyLength, 0);
     }
 
-    private static bool Covers(PolicyTable policies, int account, ReadOnlySpan<byte> key) =>
-        account < 0 || IsUnkept(policies, account, key);
+    private static bool Covers(PolicyTable policies, int limitPolicy, ReadOnlySpan<byte> key) =>
+        limitPolicy < 0 || IsInPrefixWithoutRetention(policies, limitPolicy, key);
 
     // The revision that the keys are already compacted to; null if a policy keeps the history of all of them.
-    private static long? FindStart(StoreRoot root, int account) => account < 0
+    private static long? FindStart(StoreRoot root, int limitPolicy) => limitPolicy < 0
         ? Math.Max(root.LastCompaction.Value, Revision.Empty.Value)
         : root.Floors.SplitAt(root.Tables.Policies.BoundsOf(static _ => true))
-            .Where(start => IsUnkept(root.Tables.Policies, account, start))
+            .Where(start => IsInPrefixWithoutRetention(root.Tables.Policies, limitPolicy, start))
             .Min(start => (long?)Math.Max(root.Floors.Of(start), Revision.Empty.Value));
 
-    private static bool IsUnkept(PolicyTable policies, int account, ReadOnlySpan<byte> key)
+    private static bool IsInPrefixWithoutRetention(PolicyTable policies, int limitPolicy, ReadOnlySpan<byte> key)
     {
         var innermost = policies.Innermost(key);
-        return policies.NearestLimited(innermost) == account && policies.RetentionAt(innermost) == 0;
+        return policies.NearestLimited(innermost) == limitPolicy && policies.RetentionAt(innermost) == 0;
     }
 
-    private static bool HasRetention(PolicyTable policies, int account) => Enumerable.Range(0, policies.Prefixes.Length)
-        .Any(at => policies.Prefixes[at].KeepHistorySeconds > 0 && policies.NearestLimited(at) == account);
+    private static bool HasRetention(PolicyTable policies, int limitPolicy) =>
+        Enumerable.Range(0, policies.Prefixes.Length)
+            .Any(at => policies.Prefixes[at].KeepHistorySeconds > 0 && policies.NearestLimited(at) == limitPolicy);
 }

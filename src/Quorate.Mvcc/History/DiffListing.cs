@@ -79,6 +79,7 @@ internal static class DiffListing
                 return HistoryToken.Between(last.Key, latest.Key);
             }
 
+            // Comparing the values may have read the disk, so charge that to the budget too.
             visits += hasRead ? VisitsPerRead + (pair.ValueBytes / BytesPerVisit) : 0;
             last = latest;
         }

@@ -27,7 +27,7 @@ internal sealed class EditPlan
     private readonly List<KeySpan> _reads = [];
     private readonly List<VersionPair> _writes = [];
     private StateHash _digest;
-    private HistoryFault? _changed;
+    private HistoryFault? _changeSincePreview;
 
     private EditPlan(ReadView view, KeyEdit edit, HistoryToken? preview)
     {
@@ -79,6 +79,8 @@ internal sealed class EditPlan
         ReadView view, KeyEdit edit, long nowMs, ReadOnlyMemory<byte> preview = default, EditAttempts? attempts = null,
         Func<ReadOnlySpan<byte>, bool>? isMembership = null)
     {
+        // `preview` is the token of an earlier dry run. It is valid only for the same edit. A revert keeps the target
+        // revision of that dry run, or of an earlier attempt.
         var request = edit.Identify();
         var plan = new EditPlan(view, edit, HistoryToken.Read(preview, request)) { IsMembership = isMembership };
         var fault = edit switch
@@ -112,7 +114,8 @@ internal sealed class EditPlan
 
     private static KeptVersion? Live(KeptVersion? latest) => latest is { IsDelete: false } ? latest : null;
 
-    private static HistoryFault? ForEach(IEnumerable<KeptVersion> versions, Func<KeptVersion, HistoryFault?> plan) =>
+    private static HistoryFault? PlanUntilFault(
+        IEnumerable<KeptVersion> versions, Func<KeptVersion, HistoryFault?> plan) =>
         versions.Select(plan).FirstOrDefault(static fault => fault is not null);
 
     // Plans the writes that return the selected keys to their state at an earlier point in history.
@@ -124,7 +127,7 @@ internal sealed class EditPlan
         if (unresolved is not null)
         {
             // Purged or excluded keys must not prevent the revert, so retry with the range that limits it.
-            unresolved = point.Resolve(_view, scope.Limiting, nowMs, out target);
+            unresolved = point.Resolve(_view, scope.LimitingRange, nowMs, out target);
         }
 
         if (unresolved is not null)
@@ -139,9 +142,9 @@ internal sealed class EditPlan
         }
 
         SkipPurged(scope, target);
-        var fault = ForEach(
+        var fault = PlanUntilFault(
             scope.Keys.Ranges.SelectMany(_history.Keys).Where(latest => _history.FloorOf(latest.Key, []) <= target),
-            latest => Change(new VersionPair(Live(latest), latest.At(target))));
+            latest => PlanChange(new VersionPair(Live(latest), latest.At(target))));
         Warnings.AddRange(EditWarning.OfPartialRevisions(_view, _writes.SelectMany(UndoneRevisions), scope.Keys));
         return fault;
     }
@@ -154,6 +157,7 @@ internal sealed class EditPlan
         }
     }
 
+    // Plans the writes that reverse one revision. Returns why that is not possible, or null.
     private HistoryFault? Undo(KeyEdit.Undo undo)
     {
         var scope = new EditScope(_view, undo.Keys ?? KeyEdit.AllKeys, undo.Rules);
@@ -165,11 +169,12 @@ internal sealed class EditPlan
         Resolved = undo.Revision;
         if (scope.PurgedAt(Resolved - 1).Any() && !UndoCheck.IsAllKept(_view, Resolved))
         {
+            // The revision may have changed purged keys, which cannot be restored. Report them as skipped.
             SkipPurged(scope, Resolved - 1);
         }
 
         Warnings.AddRange(EditWarning.OfPartialRevisions(_view, [Resolved], scope.Keys));
-        return ForEach(
+        return PlanUntilFault(
             ChangeSource.Of(_view, Resolved)
                 .Where(change => scope.Keys.Contains(change.Key) && _history.FloorOf(change.Key, []) < Resolved),
             UndoChange);
@@ -182,7 +187,7 @@ internal sealed class EditPlan
         var isStillCurrent = new VersionPair(Live(change), Live(latest)).IsUnchanged(out _);
         if (isStillCurrent)
         {
-            return Change(new VersionPair(Live(latest), change.Before));
+            return PlanChange(new VersionPair(Live(latest), change.Before));
         }
 
         // The key was overwritten since. That fails the undo, unless the undo would skip the key anyway.
@@ -190,9 +195,11 @@ internal sealed class EditPlan
         return isSkipped ? null : new(HistoryError.Overwritten, latest.Revision, key);
     }
 
-    private HistoryFault? Delete(KeyEdit.Delete delete) => ForEach(
-        delete.Rules.Select(delete.Keys).SelectMany(LiveKeys), latest => Change(new VersionPair(latest, After: null)));
+    private HistoryFault? Delete(KeyEdit.Delete delete) => PlanUntilFault(
+        delete.Rules.Select(delete.Keys).SelectMany(LiveKeys),
+        latest => PlanChange(new VersionPair(latest, After: null)));
 
+    // Plans a copy or move, and returns the first fault or null. Pruning deletes the keys that the source lacks.
     private HistoryFault? Copy(KeyEdit.Copy copy)
     {
         if (!LiveKeys(copy.SourceKeys).Any())
@@ -200,13 +207,13 @@ internal sealed class EditPlan
             return new(HistoryError.NoSource, Key: copy.Source.ToArray());
         }
 
-        if (ForEach(LiveKeys(copy.SourceKeys), source => CopyKey(copy, source)) is { } fault)
+        if (PlanUntilFault(LiveKeys(copy.SourceKeys), source => CopyKey(copy, source)) is { } fault)
         {
             return fault;
         }
 
         var pruneCandidates = copy.Prunes ? LiveKeys(copy.DestinationKeys) : [];
-        return ForEach(pruneCandidates, existing => PruneKey(copy, existing));
+        return PlanUntilFault(pruneCandidates, existing => PruneKey(copy, existing));
     }
 
     // Plans the copy or move of one key; null means planned or skipped. A key is "owned" if it belongs to a running
@@ -246,7 +253,7 @@ internal sealed class EditPlan
 
         // The commit must fail if either key changes after this plan was made.
         _reads.AddRange(new KeySpan(key), new KeySpan(source.Key.ToArray()));
-        var writeFault = isUnchanged ? null : Write(pair);
+        var writeFault = isUnchanged ? null : PlanWrite(pair);
         if (writeFault is not null)
         {
             return writeFault;
@@ -254,7 +261,7 @@ internal sealed class EditPlan
 
         if (copy.IsMove)
         {
-            return Write(new VersionPair(source, After: null));
+            return PlanWrite(new VersionPair(source, After: null));
         }
 
         return null;
@@ -270,29 +277,63 @@ internal sealed class EditPlan
         }
 
         _reads.AddRange(new KeySpan(source), new KeySpan(existing.Key.ToArray()));
-        return Write(new VersionPair(existing, After: null));
+        return PlanWrite(new VersionPair(existing, After: null));
     }
 
     private IEnumerable<KeptVersion> LiveKeys(KeySpan keys) => _history.Keys(keys).Where(static one => !one.IsDelete);
 
     // Replaces a key's current version with an earlier one, or deletes it, if the rules allow that.
-    private HistoryFault? Change(VersionPair pair)
+    private HistoryFault? PlanChange(VersionPair pair)
     {
-        if (pair.IsUnchanged(out _) || SkipIfOwned(pair.Before) || SkipIfEnded(pair.After) || SkipIfOwned(pair.After))
+        if (pair.IsUnchanged(out _))
+        {
+            return null;
+        }
+
+        var isSkipped = SkipIfOwned(pair.Before) || SkipIfLeaseEnded(pair.After) || SkipIfOwned(pair.After);
+        if (isSkipped)
         {
             return null;
         }
 
         _reads.Add(new KeySpan(pair.Key.ToArray()));
-        return Write(pair);
+        return PlanWrite(pair);
     }
 
-    private bool SkipIfOwned(KeptVersion? version) => !_isOneKey && version is { } some
-        && _edit.Rules.Check(some.Key, some.Lease, IsMembership) is { } reason && Skip(some, reason);
+    // If the rules protect the key as leased or as part of a membership table, lists it as skipped and returns true.
+    private bool SkipIfOwned(KeptVersion? version)
+    {
+        if (_isOneKey || version is not { } some)
+        {
+            return false;
+        }
 
-    private bool SkipIfEnded(KeptVersion? version) => version is { Lease: not 0 } old
-        && !(_view.Leases.TryGet(old.Lease, out var lease) && lease.GrantRevision < old.Revision)
-        && Skip(old, SkipReason.LeaseEnded);
+        if (_edit.Rules.Check(some.Key, some.Lease, IsMembership) is not { } reason)
+        {
+            return false;
+        }
+
+        Skip(some, reason);
+        return true;
+    }
+
+    // If the version's lease no longer exists, lists the key as skipped and returns true.
+    private bool SkipIfLeaseEnded(KeptVersion? version)
+    {
+        if (version is not { Lease: not 0 } old)
+        {
+            return false;
+        }
+
+        // A lease that was granted after this version was written only reuses the id.
+        if (_view.Leases.TryGet(old.Lease, out var lease) && lease.GrantRevision < old.Revision)
+        {
+            return false;
+        }
+
+        Skip(old, SkipReason.LeaseEnded);
+        return true;
+    }
 
     // A purge leaves no trace of a deleted key, so a purged range without a changed key is listed by its start.
     private void SkipPurged(EditScope scope, long revision)
@@ -308,11 +349,10 @@ internal sealed class EditPlan
         }
     }
 
-    private bool Skip(KeptVersion version, SkipReason reason)
+    private void Skip(KeptVersion version, SkipReason reason)
     {
         var copy = version.Copy(withValue: false);
         Skip(new EditSkip(copy.Key, reason, copy.Lease) { Version = copy });
-        return true;
     }
 
     private void Skip(EditSkip skip)
@@ -325,7 +365,7 @@ internal sealed class EditPlan
         }
     }
 
-    private HistoryFault? Write(VersionPair pair)
+    private HistoryFault? PlanWrite(VersionPair pair)
     {
         _writes.Add(pair);
         _digest.Add(pair.Key);
@@ -342,7 +382,7 @@ internal sealed class EditPlan
         {
             if (!new VersionPair(newer.Before, newer).IsUnchanged(out _))
             {
-                _changed ??= new(HistoryError.ChangedSincePreview, newer.Revision, newer.Key.ToArray());
+                _changeSincePreview ??= new(HistoryError.ChangedSincePreview, newer.Revision, newer.Key.ToArray());
                 break;
             }
 
@@ -352,12 +392,15 @@ internal sealed class EditPlan
         _digest.Add(version?.Revision ?? 0);
     }
 
+    // Reports ChangedSincePreview if the edit follows a dry run and has a different outcome: its source is gone, its
+    // destination now exists, or the digest of its writes differs. Otherwise returns `fault` as it is.
     private HistoryFault? CheckPreview(HistoryFault? fault) => (_preview, fault?.Error) switch
     {
         (not null, HistoryError.NoSource) => new(HistoryError.ChangedSincePreview),
         (not null, HistoryError.DestinationExists) =>
             new(HistoryError.ChangedSincePreview, _history.Latest(fault!.Key)!.Value.Revision, fault.Key),
-        ({ } seen, null) when seen.State != (long)_digest.Value => _changed ?? new(HistoryError.ChangedSincePreview),
+        ({ } seen, null) when seen.State != (long)_digest.Value =>
+            _changeSincePreview ?? new(HistoryError.ChangedSincePreview),
         _ => fault,
     };
 

@@ -20,15 +20,15 @@ internal sealed class EditScope
         var intact = _parts.FindAll(static part => !part.IsPurged);
         if (intact.Count > 0)
         {
-            (Limiting, Floor, _) = intact.MaxBy(static part => part.Floor);
+            (LimitingRange, Floor, _) = intact.MaxBy(static part => part.Floor);
         }
         else if (_parts.Count > 0)
         {
-            (Limiting, Floor, _) = _parts.MinBy(static part => part.Floor);
+            (LimitingRange, Floor, _) = _parts.MinBy(static part => part.Floor);
         }
         else
         {
-            Limiting = keys;
+            LimitingRange = keys;
             Floor = view.History.FloorOf(keys.Key.Span, keys.RangeEnd.Span);
         }
     }
@@ -39,7 +39,7 @@ internal sealed class EditScope
     public long Floor { get; }
 
     /// <summary>A range whose floor is <see cref="Floor"/>.</summary>
-    public KeySpan Limiting { get; }
+    public KeySpan LimitingRange { get; }
 
     /// <summary>The ranges whose state at a revision was purged.</summary>
     public IEnumerable<KeySpan> PurgedAt(long revision) =>
@@ -63,10 +63,10 @@ internal sealed class EditScope
         foreach (var start in starts)
         {
             var inner = policies.Innermost(start);
-            var account = policies.NearestLimited(inner);
-            if (account >= 0 && policies.RetentionAt(inner) == policies.RetentionAt(account))
+            var limitPolicy = policies.NearestLimited(inner);
+            if (limitPolicy >= 0 && policies.RetentionAt(inner) == policies.RetentionAt(limitPolicy))
             {
-                compacted[account] = Math.Min(compacted[account], floors.Of(start));
+                compacted[limitPolicy] = Math.Min(compacted[limitPolicy], floors.Of(start));
             }
 
             foreach (var policy in RetentionPoliciesOf(policies, start).Take(1))
@@ -78,11 +78,11 @@ internal sealed class EditScope
         foreach (var (at, start) in starts.Index())
         {
             var floor = floors.Of(start);
-            var account = policies.NearestLimited(policies.Innermost(start));
+            var limitPolicy = policies.NearestLimited(policies.Innermost(start));
 
-            // Either the floor is above both the store's and the limited prefix's compaction (a negative account means
+            // Either the floor is above both the store's and the limited prefix's compaction (a negative index means
             // no such prefix), or other keys under the same retention policy have older history.
-            var isPurged = (floor > root.LastCompaction.Value && (account < 0 || floor > compacted[account]))
+            var isPurged = (floor > root.LastCompaction.Value && (limitPolicy < 0 || floor > compacted[limitPolicy]))
                 || RetentionPoliciesOf(policies, start).Any(policy => floor > lowest[policy]);
             yield return (new(start, at + 1 < starts.Count ? starts[at + 1] : KeyRange.FromKey), floor, isPurged);
         }

@@ -91,6 +91,7 @@ internal sealed unsafe class IndexMemory(int retiredMax, bool poison) : IDisposa
         var head = (BlockHead*)block;
         if (poison)
         {
+            // Overwrite the block and never reuse it, so that a read after the free is noticed.
             NativeMemory.Fill(head, (nuint)head->Bytes, PoisonByte);
             _poisoned.Add(block);
             return;
@@ -180,7 +181,7 @@ internal sealed unsafe class IndexMemory(int retiredMax, bool poison) : IDisposa
         _held.RemoveRange(kept, _held.Count - kept);
     }
 
-    private bool IsPinned(in Retired block) => PinTable.HoldAny(_pins, block.BornIn, block.RetiredIn);
+    private bool IsPinned(in Retired block) => PinTable.IsAnyPinned(_pins, block.BornIn, block.RetiredIn);
 
     private readonly record struct Retired(nint Block, long BornIn, long RetiredIn);
 }

@@ -76,7 +76,7 @@ internal unsafe struct KeyCursor
     /// Skips the rest of the current leaf node, but not beyond <paramref name="end"/>. Returns the number of live keys
     /// skipped; <c>passed</c> also counts tombstones. No records are read.
     /// </summary>
-    public int PassLeaf(in KeyCursor end, out int passed)
+    public int SkipLeaf(in KeyCursor end, out int passed)
     {
         var stop = _leaf == end._leaf ? end._at : _leaf->Head.Count;
         passed = stop - _at;

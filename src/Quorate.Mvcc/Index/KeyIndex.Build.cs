@@ -16,7 +16,7 @@ internal sealed unsafe partial class KeyIndex
             var leaf = memory.NewNode(BlockKind.Leaf, _batch);
             leaf->Head.Count = (byte)Math.Min(BuiltCount, values.Length - at);
             values.Slice(at, leaf->Head.Count).CopyTo(new Span<ulong>(leaf->Values, IndexNode.EntriesMax));
-            RefreshPrefix(leaf, headsAreGood: false);
+            RefreshPrefix(leaf, areHeadsValid: false);
             level.Add(new Split(at == 0 ? 0 : ShortestSeparator(level[^1].Right, leaf), leaf));
         }
 
@@ -43,7 +43,7 @@ internal sealed unsafe partial class KeyIndex
                 inner->Separators[i] = i == 0 ? 0 : children[at + i].Separator;
             }
 
-            RefreshPrefix(inner, headsAreGood: false);
+            RefreshPrefix(inner, areHeadsValid: false);
             level.Add(new Split(children[at].Separator, inner));
         }
 

@@ -91,7 +91,7 @@ internal sealed unsafe partial class KeyIndex
 
     // Returns a node that may be modified. One created in this batch is changed in place; an older one is copied, and
     // the original remains for readers of older versions of the tree.
-    private IndexNode* Own(IndexNode* node)
+    private IndexNode* MakeWritable(IndexNode* node)
     {
         if (node->Head.BornIn == _batch)
         {
@@ -108,7 +108,7 @@ internal sealed unsafe partial class KeyIndex
 
     // After a split or merge, recomputes the prefix that the node's keys share. Also updates each entry's head: the 8
     // key bytes that follow the prefix.
-    private void RefreshPrefix(IndexNode* node, bool headsAreGood)
+    private void RefreshPrefix(IndexNode* node, bool areHeadsValid)
     {
         var first = node->FirstKey;
         var last = node->Head.Count - 1;
@@ -120,7 +120,7 @@ internal sealed unsafe partial class KeyIndex
 
         var key = KeyAt(node, first);
         var common = Math.Min(CommonLength(key, KeyAt(node, last)), IndexNode.PrefixMax);
-        if (headsAreGood && common == node->Head.PrefixLength)
+        if (areHeadsValid && common == node->Head.PrefixLength)
         {
             return;
         }
@@ -140,8 +140,8 @@ internal sealed unsafe partial class KeyIndex
         right->Head.Count = (byte)count;
         SetPrefix(right, IndexNode.PrefixOf(node));
         node->Head.Count = (byte)from;
-        RefreshPrefix(right, headsAreGood: true);
-        RefreshPrefix(node, headsAreGood: true);
+        RefreshPrefix(right, areHeadsValid: true);
+        RefreshPrefix(node, areHeadsValid: true);
         return right;
     }
 }

@@ -25,7 +25,7 @@ internal sealed unsafe partial class KeyIndex
     private IndexNode* RemoveUnder(IndexNode* node, ReadOnlySpan<byte> key)
     {
         // Copy the node if readers of an older version of the tree can reach it.
-        node = Own(node);
+        node = MakeWritable(node);
         if (IsLeaf(node))
         {
             var place = LowerBound(node, key, out var exact);
@@ -46,7 +46,7 @@ internal sealed unsafe partial class KeyIndex
         if (child->Head.Count < SmallCount && node->Head.Count > 1)
         {
             // Merge the small child with its right neighbor, or with its left one if it is the last child.
-            TryJoin(node, at + 1 < node->Head.Count ? at : at - 1);
+            MergeChildrenIfSmall(node, at + 1 < node->Head.Count ? at : at - 1);
         }
 
         return node;
@@ -75,7 +75,7 @@ internal sealed unsafe partial class KeyIndex
         RemoveEntry(inner, at);
     }
 
-    private void TryJoin(IndexNode* inner, int at)
+    private void MergeChildrenIfSmall(IndexNode* inner, int at)
     {
         var left = IndexNode.Child(inner, at);
         var right = IndexNode.Child(inner, at + 1);
@@ -85,7 +85,7 @@ internal sealed unsafe partial class KeyIndex
             return;
         }
 
-        left = Own(left);
+        left = MakeWritable(left);
         CopyEntries(right, 0, left, leftCount, right->Head.Count);
         left->Head.Count += right->Head.Count;
         var separator = inner->Separators[at + 1];
@@ -101,6 +101,6 @@ internal sealed unsafe partial class KeyIndex
         memory.Retire(right, _batch);
         inner->Values[at] = (ulong)left;
         RemoveEntry(inner, at + 1);
-        RefreshPrefix(left, headsAreGood: false);
+        RefreshPrefix(left, areHeadsValid: false);
     }
 }

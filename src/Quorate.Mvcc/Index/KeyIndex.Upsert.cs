@@ -34,7 +34,7 @@ internal sealed unsafe partial class KeyIndex
     private IndexNode* UpsertUnder(
         IndexNode* node, ReadOnlySpan<byte> key, ulong value, bool isLast, ref Split split, out ulong before)
     {
-        node = Own(node);
+        node = MakeWritable(node);
         if (IsLeaf(node))
         {
             UpsertInLeaf(node, key, value, isLast, ref split, out before);

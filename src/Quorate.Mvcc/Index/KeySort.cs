@@ -61,12 +61,13 @@ internal sealed unsafe class KeySort(IRecordChunks records)
     // Sorts keys that are equal up to `depth`: a large group by its next 8 bytes, and any other by whole keys.
     private void SortTies(Span<ulong> positions, Span<ulong> heads, int depth, int level)
     {
-        if (positions.Length > FewCount && level < LevelsMax && AllReach(positions, depth))
+        if (positions.Length > FewCount && level < LevelsMax && AreAllLongerThan(positions, depth))
         {
             Sort(positions, heads, depth, level);
             return;
         }
 
+        // After the sort, mark each record that has the same key as the one before it.
         positions.Sort(Compare);
         for (var i = positions.Length - 1; i > 0; i--)
         {
@@ -93,7 +94,7 @@ internal sealed unsafe class KeySort(IRecordChunks records)
         return true;
     }
 
-    private bool AllReach(Span<ulong> positions, int depth)
+    private bool AreAllLongerThan(Span<ulong> positions, int depth)
     {
         foreach (var position in positions)
         {

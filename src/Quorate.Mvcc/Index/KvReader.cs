@@ -81,7 +81,7 @@ internal readonly unsafe struct KvReader(
         {
             if (SeesNewest(revision))
             {
-                count += place.PassLeaf(end, out _);
+                count += place.SkipLeaf(end, out _);
             }
             else
             {
@@ -117,10 +117,11 @@ internal readonly unsafe struct KvReader(
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private bool SeesNewest(long revision) => revision == Newest && endRevision == Newest;
 
+    // Walks from a key's newest version back to the one at a revision. Returns null if the key did not exist then.
     private Record* FollowChain(ulong value, long revision)
     {
         var record = index.RecordOf(value);
-        while (record->ModRevision > revision || IsHidden(record))
+        while (record->ModRevision > revision || IsAfterReadPosition(record))
         {
             var previous = Volatile.Read(ref record->Previous);
             if (previous == 0)
@@ -137,6 +138,6 @@ internal readonly unsafe struct KvReader(
     private ulong FindInScope(ReadOnlySpan<byte> key) =>
         scope is null || scope.CanRead(key, []) ? index.Find(root, key) : 0;
 
-    private bool IsHidden(Record* record) => record->ModRevision > endRevision
+    private bool IsAfterReadPosition(Record* record) => record->ModRevision > endRevision
         || (record->ModRevision == endRevision && record->SubRevision >= endSubRevision);
 }

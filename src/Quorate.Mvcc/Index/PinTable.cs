@@ -58,7 +58,7 @@ internal sealed class PinTable
     /// <summary>
     /// Whether any batch from <paramref name="bornIn"/> up to but excluding <paramref name="retiredIn"/> is pinned.
     /// </summary>
-    public static bool HoldAny(List<long> pins, long bornIn, long retiredIn)
+    public static bool IsAnyPinned(List<long> pins, long bornIn, long retiredIn)
     {
         var low = 0;
         var high = pins.Count;

@@ -74,7 +74,8 @@ internal sealed unsafe class RevisionLog(IRecordChunks chunks, int chunkBytes) :
     /// Adds a record's size to its chunk's estimate of how many bytes compaction could free. Call it for a tombstone,
     /// or for a version that has been superseded.
     /// </summary>
-    public void Doubt(ulong position, Record* record) => chunks.ChunkOf(position).DoubtfulBytes += record->Bytes;
+    public void AddReclaimable(ulong position, Record* record) =>
+        chunks.ChunkOf(position).ReclaimableBytes += record->Bytes;
 
     /// <summary>The last record that is not newer than a revision, or null.</summary>
     public Record* LastAt(long revision)
@@ -157,7 +158,7 @@ internal sealed unsafe class RevisionLog(IRecordChunks chunks, int chunkBytes) :
         for (var i = 0; i < _retired.Count; i++)
         {
             var retired = _retired[i];
-            if (PinTable.HoldAny(pins, retired.Chunk.BornIn, retired.RetiredIn))
+            if (PinTable.IsAnyPinned(pins, retired.Chunk.BornIn, retired.RetiredIn))
             {
                 _retired[kept++] = retired;
             }

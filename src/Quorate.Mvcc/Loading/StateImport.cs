@@ -203,6 +203,7 @@ public sealed record StateImport(
     // Leaves out the versions that compaction has removed.
     private IEnumerable<KeyVersion> FindKept(ReadView view)
     {
+        // Both sequences are in revision order, so advance the full one to each version that the view has kept.
         using var all = Versions.GetEnumerator();
         foreach (var (kept, _) in view.ReadVersionLengths())
         {

@@ -104,6 +104,7 @@ public sealed unsafe class TailView : IDisposable
     /// <inheritdoc/>
     public void Dispose() => _copy.Dispose();
 
+    // Returns the keys that applying the entries depends on or changes.
     private static SpanSet FindTouched(ReadView view, CommittedEntry[] tail)
     {
         var commands = new List<Command>();

@@ -98,6 +98,7 @@ internal sealed unsafe class ChangeReader : IDisposable
         for (; !cursor.IsAt(end); cursor.MoveNext())
         {
             var record = reader.LatestAt(cursor.Value);
+            // Each key and each of its changes uses one unit of the budget.
             for (budget--; budget >= 0 && record is not null && record->ModRevision >= from; budget--)
             {
                 found.Add((nint)record);

@@ -31,10 +31,11 @@ internal readonly unsafe struct ConflictFinder(
         var limits = floors;
         if (reads.Any(read => since < limits.Of(read.Key.Span, read.RangeEnd.Span)))
         {
+            // Compaction may have discarded a delete since then, so a conflict cannot be ruled out.
             return new ApplyResult { Error = ApplyError.BaseCompacted };
         }
 
-        var changed = FindLeastChanged(new SpanSet(reads), since.Value);
+        var changed = FindLowestChangedKey(new SpanSet(reads), since.Value);
         if (changed is null)
         {
             return default;
@@ -53,7 +54,7 @@ internal readonly unsafe struct ConflictFinder(
 
     // Finds the lowest key in the read set that has changed since the given revision. It checks key by key, but
     // switches to scanning the newer revisions once the keys far outnumber them. Both ways find the same record.
-    private Record* FindLeastChanged(SpanSet reads, long since)
+    private Record* FindLowestChangedKey(SpanSet reads, long since)
     {
         var keysLeft = WalkedKeysMin + current.Value - since;
         foreach (var range in reads.Ranges)

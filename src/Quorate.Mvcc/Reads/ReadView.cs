@@ -291,6 +291,8 @@ public sealed class ReadView : IDisposable
         return Root;
     }
 
+    // Returns the set's next version and its value's length, or null at the end. `reads` decides, by revision and sub-
+    // revision, whether to load the value. A retained version is one that only its range's lower floor keeps.
     private unsafe (KeyVersion, int)? NextKept(
         ref RecordScan scan, ValueReader values, Func<long, uint, bool> reads, VersionSet set)
     {

@@ -42,6 +42,7 @@ internal readonly unsafe struct TxnConditions(KvReader reader, Revision current,
         return revision < oldest.Value ? ApplyError.Compacted : ApplyError.None;
     }
 
+    // A null record is a missing key. As in etcd, it fails every value compare, and its numbers are all 0.
     private bool Holds(in CompareReader compare, Record* record)
     {
         if (compare.Target == CompareTarget.Value)

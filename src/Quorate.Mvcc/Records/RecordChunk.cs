@@ -41,7 +41,7 @@ internal sealed class RecordChunk(int number, nint address, int capacity, long b
     public int Used { get; private set; }
 
     /// <summary>Bytes of tombstones and superseded versions: the most that compaction can free.</summary>
-    public long DoubtfulBytes { get; set; }
+    public long ReclaimableBytes { get; set; }
 
     /// <summary>The position (chunk number and offset combined) of the chunk's first byte.</summary>
     public ulong Position => (ulong)Number << OffsetBits;

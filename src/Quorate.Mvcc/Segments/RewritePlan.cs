@@ -18,6 +18,7 @@ internal static class RewritePlan
     /// </param>
     public static bool[] Choose(Segment[] segments, int segmentBytes, long bytesMax, ulong firstCleanId = 0)
     {
+        // A segment with no live data is always chosen, because there is nothing to copy.
         var chosen = Array.ConvertAll(segments, static segment => segment.Info.LiveBytes == 0);
 
         // After a history purge, the purged values must be erased from disk. They can remain in any older segment that

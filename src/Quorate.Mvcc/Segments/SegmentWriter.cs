@@ -53,6 +53,7 @@ internal sealed class SegmentWriter(StateMachineOptions options, Action<Segment>
         _offsets.Add(_valuesEnd);
         _rows.Add(number);
         row.Write(_index.Append(row.Length));
+        // A linked value stays in the WAL file. It has an offset here, but does not count toward the segment's size.
         var isLinked = link is not null && _file.TryLink(_valuesEnd, value, link);
         if (!isLinked)
         {

@@ -48,6 +48,7 @@ internal sealed class StateTableOrder(ReplicatedTables tables)
         _place = place;
     }
 
+    // Returns the table's position in a snapshot, or -1 if this build does not know the table.
     private int PlaceOf(string name)
     {
         if (name == StateFormat.Meta)

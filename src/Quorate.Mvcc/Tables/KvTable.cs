@@ -319,8 +319,8 @@ internal sealed unsafe class KvTable : IVersionSink, IDisposable
         return before;
     }
 
-    // Updates the totals for a new record, which replaces the key's previous version. Log.Doubt notes the records that
-    // a later compaction may free.
+    // Updates the totals for a new record, which replaces the key's previous version. Log.AddReclaimable notes the
+    // records that a later compaction may free.
     private void Count(Record* record, ulong position)
     {
         var before = record->Previous == 0 ? null : Log.Chunks.At(record->Previous);
@@ -330,12 +330,12 @@ internal sealed unsafe class KvTable : IVersionSink, IDisposable
             Keys--;
             LiveBytes -= before->Cost;
             _liveRecordBytes -= before->Bytes;
-            Log.Doubt(record->Previous, before);
+            Log.AddReclaimable(record->Previous, before);
         }
 
         if (record->IsTombstone)
         {
-            Log.Doubt(position, record);
+            Log.AddReclaimable(position, record);
         }
         else
         {

@@ -77,7 +77,7 @@ internal struct MetaRow
                 BinaryPrimitives.WriteInt64LittleEndian(value, Revision.Value);
 
                 // The format stores 0 for "never compacted" and -1 for "compacted at 0", the opposite of etcd's values.
-                BinaryPrimitives.WriteInt64LittleEndian(value[8..], SwapFirst(CompactRevision.Value));
+                BinaryPrimitives.WriteInt64LittleEndian(value[8..], SwapZeroAndMinusOne(CompactRevision.Value));
                 break;
             case HashTag:
                 BinaryPrimitives.WriteUInt64LittleEndian(value, Hash);
@@ -130,7 +130,7 @@ internal struct MetaRow
                 break;
             case RevisionsTag:
                 Revision = new Revision(BinaryPrimitives.ReadInt64LittleEndian(value));
-                CompactRevision = new Revision(SwapFirst(BinaryPrimitives.ReadInt64LittleEndian(value[8..])));
+                CompactRevision = new Revision(SwapZeroAndMinusOne(BinaryPrimitives.ReadInt64LittleEndian(value[8..])));
                 Require(Revision >= Revision.Empty, "has a revision of at least 1");
                 Require(
                     CompactRevision >= Revision.NeverCompacted && CompactRevision <= Revision,
@@ -162,7 +162,7 @@ internal struct MetaRow
     }
 
     // The format stores 0 for "never compacted" and -1 for "compacted at 0". etcd uses the opposite values.
-    private static long SwapFirst(long compact) => compact > 0 ? compact : -1 - compact;
+    private static long SwapZeroAndMinusOne(long compact) => compact > 0 ? compact : -1 - compact;
 
     private readonly void RequireKnown(uint levelKnown)
     {

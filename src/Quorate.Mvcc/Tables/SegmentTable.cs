@@ -107,7 +107,7 @@ internal sealed class SegmentTable(RevisionLog log, StateMachineOptions options)
         for (var at = _retired.Count - 1; at >= 0; at--)
         {
             var (resource, bornIn, retiredIn) = _retired[at];
-            if (!PinTable.HoldAny(pins, bornIn, retiredIn))
+            if (!PinTable.IsAnyPinned(pins, bornIn, retiredIn))
             {
                 resource.Dispose();
                 _retired.RemoveAt(at);

@@ -106,6 +106,7 @@ internal sealed unsafe class UsageCounter
     public ExceededLimit? Check(int at, PrefixUsage change) =>
         ExceededLimit.Of(_policies.Prefixes[at], _usage[at], change);
 
+    // Scans a prefix. Usage counts only its current keys, and space also counts the history that is not compacted.
     private static (PrefixUsage Usage, PrefixSpace Space) Measure(byte[] prefix, KvReader keys, HistoryFloors floors)
     {
         var usage = default(PrefixUsage);

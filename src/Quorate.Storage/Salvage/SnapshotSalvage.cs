@@ -61,7 +61,7 @@ internal sealed class SnapshotSalvage(SalvageSource source, IFile file)
         var crcStart = source.Identity.CrcStart();
         var length = (int)Math.Min(
             blockBytes, (long)BinaryPrimitives.ReadUInt32LittleEndian(bytes) + SnapshotFormat.BlockOverhead);
-        if (!SnapshotFormat.IsWhole(bytes.AsSpan(0, length), _number, crcStart, out _))
+        if (!SnapshotFormat.IsBlockIntact(bytes.AsSpan(0, length), _number, crcStart, out _))
         {
             // Do not trust the block's length field, which may be the damaged part.
             length = (int)Math.Min(blockBytes, left);

@@ -12,7 +12,7 @@ internal sealed class WalSalvage
     private readonly List<SalvagedRecord> _entries = [];
     private readonly List<(ulong Id, long? TruncatedAt)> _segments = [];
     private LogIndex _committed;
-    private ulong _lastComplete;
+    private ulong _lastIntactFrame;
     private ulong? _tornAtStartup;
     private ulong _savedFrame;
     private bool _isOutdated;
@@ -21,7 +21,7 @@ internal sealed class WalSalvage
     public WalSalvage(SalvageSource source)
     {
         _source = source;
-        if (!IsPresent())
+        if (!CheckWalExists())
         {
             IsEndUnknown = true;
             return;
@@ -43,7 +43,7 @@ internal sealed class WalSalvage
         frames.ForEach(Replay);
 
         // If the slots file records a last frame that is now damaged or missing, it still shows where the log ended.
-        if (slot is { Groups: [var group, ..], Number: var durable } && durable > _lastComplete
+        if (slot is { Groups: [var group, ..], Number: var durable } && durable > _lastIntactFrame
             && (frames.Count == 0 || durable >= frames[^1].Header.Number))
         {
             ContinueAfter(group.Last, followsDamage: true);
@@ -53,7 +53,7 @@ internal sealed class WalSalvage
         // durable according to WalPosition. AtStartup is null if normal recovery failed or found no frames.
         var isEndMissing = frames.Count == 0 || source.LastHeld > Last || _isOutdated
             || frames[^1].Header.Number < _savedFrame;
-        IsEndUnknown = isEndMissing || (AtStartup is null && MayContinue(frames[^1], slot?.Number));
+        IsEndUnknown = isEndMissing || (AtStartup is null && MayHaveLostFramesAfter(frames[^1], slot?.Number));
     }
 
     /// <summary>The log that startup would recover; null if startup would reject the WAL.</summary>
@@ -77,7 +77,7 @@ internal sealed class WalSalvage
     private SalvageFiles Files => _source.Files;
 
     // A WAL without any file is reported once, and in the same words as at startup.
-    private bool IsPresent()
+    private bool CheckWalExists()
     {
         var isPresent = false;
         Files.Check(() =>
@@ -114,6 +114,7 @@ internal sealed class WalSalvage
         {
             using var file = Files.Open(Path.Join(_source.WalPath, WalSegment.NameOf(id)));
             var segment = file is null ? null : new FrameSalvage(_source, file, id);
+            // Null means that the file is complete. One that cannot be opened counts as truncated at 0.
             long? truncatedAt = segment is { IsTruncated: false } ? null : file?.Length ?? 0;
             _segments.Add((id, truncatedAt));
             foreach (var frame in segment?.ReadFrames() ?? [])
@@ -191,7 +192,7 @@ internal sealed class WalSalvage
     {
         var header = frame.Header;
         var part = frame.Header.Parts.Span[0];
-        ContinueAfter(part.Base, followsDamage: header.Number != _lastComplete + 1 || frame.DamagedAt is not null);
+        ContinueAfter(part.Base, followsDamage: header.Number != _lastIntactFrame + 1 || frame.DamagedAt is not null);
         var markers = 0;
         foreach (var record in frame.Records)
         {
@@ -219,7 +220,7 @@ internal sealed class WalSalvage
         }
         else
         {
-            _lastComplete = header.Number;
+            _lastIntactFrame = header.Number;
         }
     }
 
@@ -261,7 +262,7 @@ internal sealed class WalSalvage
     // - If it is above the number of `last`, the caller already handles the loss.
     // - If it is equal, the node went idle after `last`, so a missing next WAL segment does not indicate a loss.
     // - If it is below, a missing segment id is no evidence either: a full disk makes the WAL delete prepared segments.
-    private bool MayContinue(SalvagedFrame last, ulong? durable)
+    private bool MayHaveLostFramesAfter(SalvagedFrame last, ulong? durable)
     {
         var id = last.Header.Segment;
         var number = last.Header.Number;

@@ -401,6 +401,7 @@ public sealed class SnapshotDirectory
         }
     }
 
+    // Records why the snapshot `name` is unusable. The fault may be in a segment file that the snapshot lists.
     private void RecordFault(string name, StorageException fault)
     {
         var damage = fault as DamageException;

@@ -124,7 +124,7 @@ internal static class SnapshotFormat
     }
 
     /// <summary>Whether a block is intact and at the position where it was written.</summary>
-    public static bool IsWhole(ReadOnlySpan<byte> block, ulong number, uint crcStart, out uint checksum)
+    public static bool IsBlockIntact(ReadOnlySpan<byte> block, ulong number, uint crcStart, out uint checksum)
     {
         checksum = BlockChecksum(block, number, crcStart);
         return BinaryPrimitives.ReadInt32LittleEndian(block) == block.Length - BlockOverhead

@@ -104,7 +104,7 @@ public sealed class SnapshotReader : IDisposable
         // The read overwrites the buffer, so no block counts as loaded if it fails.
         _loaded = -1;
         DamageCheck.Read(_file, at, block);
-        if (!SnapshotFormat.IsWhole(block, (ulong)number, _crcStart, out var checksum))
+        if (!SnapshotFormat.IsBlockIntact(block, (ulong)number, _crcStart, out var checksum))
         {
             throw new DamageException(_file.Path, at, $"checksum mismatch in block {number}");
         }

@@ -71,7 +71,7 @@ internal sealed class EntryTable
     public string? Begin(InstallMarker? marker, EntryId frameBase, bool hasEntries)
     {
         // Skip an installation that only dropped entries from before the start of this table.
-        if (marker is not null && !IsPassed(marker, frameBase))
+        if (marker is not null && !IsObsolete(marker, frameBase))
         {
             Install(marker);
         }
@@ -130,7 +130,7 @@ internal sealed class EntryTable
     // Whether a snapshot install recorded in the WAL would change nothing. That is so if the install only dropped the
     // entries up to the snapshot, and this table already starts after them. But if the WAL frame continues directly
     // from the snapshot's last entry, no later entries survived, so the install must be applied.
-    private bool IsPassed(InstallMarker marker, EntryId frameBase) =>
+    private bool IsObsolete(InstallMarker marker, EntryId frameBase) =>
         marker.KeepSuffix && marker.Metadata.Last.Index < Before.Index && frameBase != marker.Metadata.Last;
 
     private void Install(InstallMarker marker)

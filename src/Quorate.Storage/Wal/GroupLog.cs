@@ -81,7 +81,7 @@ public sealed class GroupLog
     /// <summary>
     /// Called once the WAL frame prepared by <c>Plan</c> has been built. Remembers the frame's term, vote and write id.
     /// </summary>
-    internal void Framed()
+    internal void OnFrameBuilt()
     {
         HardState = _plan.Part.HardState;
         _upTo = _plan.UpTo > _upTo ? _plan.UpTo : _upTo;
@@ -102,7 +102,7 @@ public sealed class GroupLog
                 return mark;
             }
 
-            var keepsLogEnd = marker.KeepSuffix && Holds(marker.Metadata.Last);
+            var keepsLogEnd = marker.KeepSuffix && ContainsEntry(marker.Metadata.Last);
             return keepsLogEnd ? mark : marker.Metadata.Last;
         }
 
@@ -116,5 +116,5 @@ public sealed class GroupLog
         return new EntryId(term, index);
     }
 
-    private bool Holds(EntryId id) => Store.TryGetTerm(id.Index, out var term) && term == id.Term;
+    private bool ContainsEntry(EntryId id) => Store.TryGetTerm(id.Index, out var term) && term == id.Term;
 }

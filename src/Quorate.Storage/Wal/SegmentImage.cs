@@ -37,7 +37,7 @@ internal sealed class SegmentImage(WalSegment segment, byte[] bytes, uint crcSta
     /// <summary>Finds an intact copy of the frame that starts at an offset and continues the hash chain.</summary>
     public bool TryContinue(int at, ChainEnd end, out FoundFrame found)
     {
-        if (TryReadWhole(at, out var header) && header.Start == at && end.IsContinuedBy(header))
+        if (TryReadIntact(at, out var header) && header.Start == at && end.IsContinuedBy(header))
         {
             found = new FoundFrame(header, BadSecondCopy(header));
             return true;
@@ -46,7 +46,7 @@ internal sealed class SegmentImage(WalSegment segment, byte[] bytes, uint crcSta
         // The first copy is unusable, so its size is unknown. Try every later block for the second copy.
         for (var place = at + Segment.Block; place < bytes.Length; place += Segment.Block)
         {
-            if (TryReadWhole(place, out header) && header.Start == at && end.IsContinuedBy(header))
+            if (TryReadIntact(place, out header) && header.Start == at && end.IsContinuedBy(header))
             {
                 found = new FoundFrame(header, BadCopy: at);
                 return true;
@@ -62,7 +62,7 @@ internal sealed class SegmentImage(WalSegment segment, byte[] bytes, uint crcSta
     {
         for (var place = from; place < bytes.Length; place += Segment.Block)
         {
-            if (TryReadWhole(place, out var header) && header.Number > end.Number)
+            if (TryReadIntact(place, out var header) && header.Number > end.Number)
             {
                 return header;
             }
@@ -87,7 +87,7 @@ internal sealed class SegmentImage(WalSegment segment, byte[] bytes, uint crcSta
                 continue;
             }
 
-            if (header.Number > end.Number + 1 || IsWhole(header))
+            if (header.Number > end.Number + 1 || IsIntact(header))
             {
                 return new TailFinding(place, header.Number, torn);
             }
@@ -98,7 +98,7 @@ internal sealed class SegmentImage(WalSegment segment, byte[] bytes, uint crcSta
             }
         }
 
-        return new TailFinding(Proof: NotFound, ProofNumber: 0, torn == NotFound ? FirstRemains(from, end) : torn);
+        return new TailFinding(Proof: NotFound, ProofNumber: 0, torn == NotFound ? FindTornWrite(from, end) : torn);
     }
 
     /// <summary>
@@ -112,10 +112,10 @@ internal sealed class SegmentImage(WalSegment segment, byte[] bytes, uint crcSta
         return frame;
     }
 
-    private bool TryReadWhole(int at, out FrameHeader header) =>
-        FrameHeader.TryRead(bytes, at, Segment, crcStart, out header) && IsWhole(header);
+    private bool TryReadIntact(int at, out FrameHeader header) =>
+        FrameHeader.TryRead(bytes, at, Segment, crcStart, out header) && IsIntact(header);
 
-    private bool IsWhole(in FrameHeader header)
+    private bool IsIntact(in FrameHeader header)
     {
         var rest = bytes.AsSpan(header.Offset, header.Size)[header.Bytes..];
         var checksum = Crc32C.Start;
@@ -160,13 +160,13 @@ internal sealed class SegmentImage(WalSegment segment, byte[] bytes, uint crcSta
         }
 
         var at = first.Offset + first.Size;
-        var isIntact = TryReadWhole(at, out var second) && second.Hash() == first.Hash();
+        var isIntact = TryReadIntact(at, out var second) && second.Hash() == first.Hash();
         return isIntact ? -1 : at;
     }
 
     // Finds the remains of an unfinished write: returns the offset of the first nonzero byte, or -1 if there is none.
     // A recycled segment is full of old frames, so there it finds only a damaged header of the next frame.
-    private int FirstRemains(int from, ChainEnd end)
+    private int FindTornWrite(int from, ChainEnd end)
     {
         if (Segment.Recycled)
         {

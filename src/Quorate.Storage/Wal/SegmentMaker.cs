@@ -24,8 +24,8 @@ internal sealed class SegmentMaker : IDisposable
 
     private ulong _nextId;
     private WalSegment? _deleting;
-    private IFile? _making;
-    private int _makingBytes;
+    private IFile? _preparing;
+    private int _preparingBytes;
     private int _zeroed;
     private bool _isAllocationFailing;
 
@@ -59,7 +59,7 @@ internal sealed class SegmentMaker : IDisposable
     /// Whether to free disk space by deleting preallocated segments, and to create one only when the writer is waiting
     /// for it. Background thread only.
     /// </summary>
-    public bool ShedsPrepared { get; set; }
+    public bool DeletesPrepared { get; set; }
 
     /// <summary>
     /// The id of the newest WAL segment at the time of the last hard-link request. A checkpoint hard-links a WAL file
@@ -75,7 +75,7 @@ internal sealed class SegmentMaker : IDisposable
     /// Whether the creation or deletion of a WAL segment file is incomplete. This includes a creation that failed
     /// because the disk was full. Background thread only.
     /// </summary>
-    public bool HasUnfinishedFile => _deleting is not null || _making is not null || NoSpace;
+    public bool HasUnfinishedFile => _deleting is not null || _preparing is not null || NoSpace;
 
     /// <summary>Whether a prepared segment is available.</summary>
     public bool HasPrepared
@@ -146,7 +146,7 @@ internal sealed class SegmentMaker : IDisposable
 
     public void Dispose()
     {
-        _making?.Dispose();
+        _preparing?.Dispose();
         lock (_gate)
         {
             while (_prepared.TryDequeue(out var segment))
@@ -165,9 +165,9 @@ internal sealed class SegmentMaker : IDisposable
             return true;
         }
 
-        if (_making is not null)
+        if (_preparing is not null)
         {
-            ContinuePreparing(_making);
+            ContinuePreparing(_preparing);
             return true;
         }
 
@@ -178,7 +178,8 @@ internal sealed class SegmentMaker : IDisposable
             return true;
         }
 
-        if (bytes > 0 && TryBegin(bytes))
+        var madeProgress = bytes > 0 && TryBegin(bytes);
+        if (madeProgress)
         {
             return true;
         }
@@ -192,7 +193,7 @@ internal sealed class SegmentMaker : IDisposable
             return true;
         }
 
-        if (bytes > 0 && IsAwaited())
+        if (bytes > 0 && IsWriterWaiting())
         {
             // The writer needs a segment, but none may be created and there is nothing left to delete.
             throw new DiskFullException(_directory, inner: null);
@@ -204,7 +205,7 @@ internal sealed class SegmentMaker : IDisposable
     // The number of segments to keep prepared. The caller holds _gate.
     private int CountWantedAhead()
     {
-        if (ShedsPrepared && _waitingBytes == 0)
+        if (DeletesPrepared && _waitingBytes == 0)
         {
             return 0;
         }
@@ -223,7 +224,7 @@ internal sealed class SegmentMaker : IDisposable
         {
             var ahead = CountWantedAhead();
             var isNextUnfit = _prepared.TryPeek(out var next)
-                && (!CanHold(next, _waitingBytes) || (ShedsPrepared && _prepared.Count > ahead));
+                && (!CanHold(next, _waitingBytes) || (DeletesPrepared && _prepared.Count > ahead));
             if (isNextUnfit)
             {
                 // The caller will delete this WAL segment. The writer must never skip a segment that still exists, so
@@ -252,7 +253,7 @@ internal sealed class SegmentMaker : IDisposable
     private static int LengthFor(int frameBytes, int block) =>
         checked(block + (2 * ((frameBytes + block - 1) / block * block)));
 
-    private bool IsAwaited()
+    private bool IsWriterWaiting()
     {
         lock (_gate)
         {
@@ -296,8 +297,8 @@ internal sealed class SegmentMaker : IDisposable
             return false;
         }
 
-        _making = _files.Create(TempPath);
-        _makingBytes = bytes;
+        _preparing = _files.Create(TempPath);
+        _preparingBytes = bytes;
         _zeroed = 0;
         return true;
     }
@@ -306,9 +307,9 @@ internal sealed class SegmentMaker : IDisposable
     // large fsync never delays the log's own writes.
     private void ContinuePreparing(IFile file)
     {
-        if (_zeroed < _makingBytes)
+        if (_zeroed < _preparingBytes)
         {
-            var end = _zeroed + Math.Min(_options.ZeroBytesPerStep, _makingBytes - _zeroed);
+            var end = _zeroed + Math.Min(_options.ZeroBytesPerStep, _preparingBytes - _zeroed);
             while (_zeroed < end)
             {
                 var piece = Math.Min(Zeros.Length, end - _zeroed);
@@ -322,10 +323,10 @@ internal sealed class SegmentMaker : IDisposable
             return;
         }
 
-        _making = null;
+        _preparing = null;
         var id = _nextId;
-        Finish(file, _makingBytes, recycled: false);
-        _facts.Add(new StorageFact.SegmentCreated(id, _makingBytes));
+        Finish(file, _preparingBytes, recycled: false);
+        _facts.Add(new StorageFact.SegmentCreated(id, _preparingBytes));
     }
 
     // Reuses the file of a trimmed WAL segment for a new segment. The file is durably renamed to a temporary name
@@ -342,8 +343,8 @@ internal sealed class SegmentMaker : IDisposable
         {
             // The old contents may include values that a purge must erase. Overwrite them with zeros in place, which
             // needs no free disk space.
-            _making = _files.Open(TempPath, writable: true);
-            _makingBytes = trimmed.Length;
+            _preparing = _files.Open(TempPath, writable: true);
+            _preparingBytes = trimmed.Length;
             _zeroed = 0;
             return;
         }
@@ -445,8 +446,8 @@ internal sealed class SegmentMaker : IDisposable
 
     private void Abandon()
     {
-        _making?.Dispose();
-        _making = null;
+        _preparing?.Dispose();
+        _preparing = null;
         try
         {
             DeleteTemp();

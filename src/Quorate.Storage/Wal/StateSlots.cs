@@ -63,7 +63,7 @@ internal sealed class StateSlots : IDisposable
     /// Whether both slots were valid when the file was opened. If not, the invalid one may have held a newer state than
     /// <c>Newest</c>.
     /// </summary>
-    public bool AreWhole { get; private init; }
+    public bool AreBothValid { get; private init; }
 
     /// <summary>Whether one of the file's two slots was damaged: neither valid nor all zeros.</summary>
     public bool IsOneBad { get; private init; }
@@ -103,7 +103,7 @@ internal sealed class StateSlots : IDisposable
             isFirstValid && isSecondValid ? sequence + 1 : sequence,
             firstIsNewer ? firstState : secondState)
         {
-            AreWhole = isFirstValid && isSecondValid,
+            AreBothValid = isFirstValid && isSecondValid,
             IsOneBad = IsBad(blocks, block: 0, isFirstValid) || IsBad(blocks, block: 1, isSecondValid),
         };
     }

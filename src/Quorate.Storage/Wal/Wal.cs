@@ -230,7 +230,8 @@ public sealed class Wal : IDisposable
         // log's last frame is durable.
         if (_postponed is { } writes)
         {
-            if (writes.TryRun() is not null)
+            var diskFull = writes.TryRun();
+            if (diskFull is not null)
             {
                 return false;
             }
@@ -287,7 +288,7 @@ public sealed class Wal : IDisposable
     internal void Limit(long? growthBytesMax, bool shedsPrepared)
     {
         _maker.GrowthBytesMax = growthBytesMax;
-        _maker.ShedsPrepared = shedsPrepared && growthBytesMax is not null;
+        _maker.DeletesPrepared = shedsPrepared && growthBytesMax is not null;
     }
 
     /// <summary>Returns a file in use that was deleted or replaced, or null. Background thread only.</summary>
@@ -416,7 +417,7 @@ public sealed class Wal : IDisposable
         PlaceEntries(batches, header);
         _position += header.TotalSize;
         _end = new ChainEnd(header.Number, header.Hash());
-        _parts.ForEach(static part => part.Log.Framed());
+        _parts.ForEach(static part => part.Log.OnFrameBuilt());
         _outstanding = new FramePlan
         {
             Header = header,

@@ -54,6 +54,7 @@ internal sealed partial class WalRecovery
     }
 
     // Moves to the first intact frame after a break in the chain. `tail` is the evidence of that break.
+    // Returns false if there is no such frame, or if the log cannot continue with it.
     private bool TryResume(Tail tail)
     {
         for (var i = _current; i < _segments.Count; i++)

@@ -98,7 +98,7 @@ internal sealed partial class WalRecovery(IFileSystem files, string directory, L
     {
         SyncLaterSegments();
         RemoveUnfinished();
-        var log = _slots is null ? null : Result(_slots, ProveDurable(_slots));
+        var log = _slots is null ? null : Result(_slots, MakeDurable(_slots));
         _segments.Clear();
         _slots = null;
         return log;
@@ -111,7 +111,7 @@ internal sealed partial class WalRecovery(IFileSystem files, string directory, L
     public LogRemains? ReadRemains(GroupId group)
     {
         using var slots = StateSlots.Open(files, directory, identity);
-        if (!slots.AreWhole || !Array.Exists(slots.Newest.Groups, state => state.Group == group))
+        if (!slots.AreBothValid || !Array.Exists(slots.Newest.Groups, state => state.Group == group))
         {
             return null;
         }
@@ -149,6 +149,7 @@ internal sealed partial class WalRecovery(IFileSystem files, string directory, L
         }
     }
 
+    // Opens the segments, notes temporary and unknown files, and returns the names of all files.
     private List<string> TakeInventory()
     {
         var names = files.List(directory).ToList();
@@ -233,6 +234,7 @@ internal sealed partial class WalRecovery(IFileSystem files, string directory, L
     // Replays the frames, and returns what follows the last one.
     private Tail FollowChain(SlotState slot)
     {
+        // At this point, a retired segment is one whose header is unusable. The log can only begin after it.
         _current = _segments.FindLastIndex(static segment => segment.IsRetired) + 1;
         if (_current == _segments.Count)
         {
@@ -241,17 +243,19 @@ internal sealed partial class WalRecovery(IFileSystem files, string directory, L
 
         MakeCurrent(Load(_current));
         _position = _segments[_current].FirstFrame;
+        // A frame beyond the last valid one means that the chain has a gap. Try to continue after the gap.
         Tail tail;
         do
         {
             while (TryNext(out var found))
             {
-                Take(found, slot);
+                ReplayFrame(found, slot);
             }
 
             tail = SearchTail();
         }
         while (tail.Kind == TailKind.LaterFrame && TryResume(tail));
+        // A frame that contradicts the slots file is an error only now, because TryResume may have skipped it.
         return _slotConflict is null ? tail : throw _slotConflict;
     }
 
@@ -287,7 +291,7 @@ internal sealed partial class WalRecovery(IFileSystem files, string directory, L
         return true;
     }
 
-    private void Take(FoundFrame found, SlotState slot)
+    private void ReplayFrame(FoundFrame found, SlotState slot)
     {
         var frame = found.Header;
         if (found.BadCopy >= 0)
@@ -310,9 +314,9 @@ internal sealed partial class WalRecovery(IFileSystem files, string directory, L
     /// Decides whether the log is intact, torn or damaged. It uses the data after the last valid frame, and the frame
     /// that the WAL's slots file (<see cref="StateSlots"/>) records as durable.
     /// </summary>
-    /// <param name="behind">What was found after the last valid frame.</param>
+    /// <param name="tail">What was found after the last valid frame.</param>
     /// <param name="slotIsLater">Whether the slots file names a frame after the last valid one.</param>
-    private static LogEnd ClassifyEnd(TailKind behind, bool slotIsLater) => (behind, slotIsLater) switch
+    private static LogEnd ClassifyEnd(TailKind tail, bool slotIsLater) => (tail, slotIsLater) switch
     {
         (TailKind.Nothing, false) => LogEnd.Whole,
         (TailKind.Remains, false) => LogEnd.Torn,
@@ -343,7 +347,7 @@ internal sealed partial class WalRecovery(IFileSystem files, string directory, L
     }
 
     // Syncs the WAL segments after the end of the log. They may look empty but hold a few bytes of a torn write that
-    // exist only in the page cache. Without a sync, a power failure could change what recovery has read. ProveDurable
+    // exist only in the page cache. Without a sync, a power failure could change what recovery has read. MakeDurable
     // syncs the segment in which the log ends.
     private void SyncLaterSegments()
     {
@@ -396,7 +400,7 @@ internal sealed partial class WalRecovery(IFileSystem files, string directory, L
     // Makes the recovered log durable by syncing its directory and rewriting its last frame. Having read the log is not
     // enough, because data and file names may exist only in the page cache (fsync failures, ATC 2020). If the disk is
     // full, returns the writes that remain to be done.
-    private RecoveryWrites? ProveDurable(StateSlots slots)
+    private RecoveryWrites? MakeDurable(StateSlots slots)
     {
         files.SyncDirectory(directory);
         if (_last is not var (image, frame))

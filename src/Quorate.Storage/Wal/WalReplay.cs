@@ -167,6 +167,7 @@ internal sealed class GroupReplay(GroupId id)
         _configs.RemoveAll(config => config.Index <= Table.Before.Index || config.Index > Table.LastIndex);
     }
 
+    // Replays the entry record at an offset, and returns its length.
     private int AddEntry(SegmentImage image, int at)
     {
         if (!EntryRecord.TryRead(image.Bytes[at..], out var header, out var payload))

@@ -72,6 +72,7 @@ internal sealed class WalSegment(ulong id, IFile file, int length, SegmentForm f
             return null;
         }
 
+        // The parser also accepts uppercase digits, which a segment's name never has.
         return NameOf(id) == name ? id : null;
     }
 

@@ -80,6 +80,7 @@ internal sealed class NamedList<T> : IReadOnlyList<T>
 
     IEnumerator IEnumerable.GetEnumerator() => GetEnumerator();
 
+    // Returns the index of the name or, if it is absent, the bitwise complement of the insertion index.
     private int IndexOf(ReadOnlySpan<char> name)
     {
         var low = 0;

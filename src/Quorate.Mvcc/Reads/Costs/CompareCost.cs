@@ -16,7 +16,7 @@ internal unsafe struct CompareCost
     private long _values;
     private long _bytes;
 
-    private readonly bool IsOver => _values > ValuesMax || _bytes > BytesMax;
+    private readonly bool IsOverLimit => _values > ValuesMax || _bytes > BytesMax;
 
     /// <summary>
     /// Whether the cost of a transaction's compares depends on the stored data, instead of being bounded by the size of
@@ -37,7 +37,7 @@ internal unsafe struct CompareCost
     {
         var cost = default(CompareCost);
         cost.Add(command, view.Reader);
-        return cost.IsOver;
+        return cost.IsOverLimit;
     }
 
     private static bool DependsOnStore(TxnOperation operation) =>
@@ -49,6 +49,7 @@ internal unsafe struct CompareCost
         && (!KeyRange.IsSingle(compare.RangeEnd.Span)
             || compare.Relation is CompareRelation.Greater or CompareRelation.Less);
 
+    // Adds the stored values that the command's compares may read, including those of nested transactions.
     private void Add(Command command, in KvReader reader)
     {
         // A commit's conditions cost the same as a transaction that has only compares.
@@ -79,7 +80,7 @@ internal unsafe struct CompareCost
     {
         var checksum = StateFormat.Checksum(0, compare.Value.Span);
         var (cursor, end) = reader.Seek(compare.Key.Span, compare.RangeEnd.Span);
-        for (; !IsOver && !cursor.IsAt(end); cursor.MoveNext())
+        for (; !IsOverLimit && !cursor.IsAt(end); cursor.MoveNext())
         {
             var record = reader.VersionAt(cursor.Value, KvReader.Newest);
             if (record is null)

@@ -53,7 +53,7 @@ internal static class RangeCost
     {
         while (count >= 0 && !place.IsAt(end))
         {
-            _ = place.PassLeaf(end, out var passed);
+            _ = place.SkipLeaf(end, out var passed);
             count -= passed;
         }
 

@@ -36,7 +36,7 @@ internal sealed class KeyScanner(ReadView view, SpanSet scope, long entriesMax)
                 var record = _reader.VersionAt(place.Value, KvReader.Newest);
                 var isOverLimit = _scanned >= entriesMax;
                 _scanned++;
-                var isSinkFull = !isOverLimit && record is not null && !sink.TryTake(Show(record, sink, values));
+                var isSinkFull = !isOverLimit && record is not null && !sink.TryTake(ToKeyValue(record, sink, values));
                 if (isOverLimit || isSinkFull)
                 {
                     var key = Record.Key(_reader.LatestAt(place.Value));
@@ -55,6 +55,7 @@ internal sealed class KeyScanner(ReadView view, SpanSet scope, long entriesMax)
     public KeyCount Count(KeySpan range)
     {
         var keys = 0L;
+        // The limit is shared by all counts of this scanner, but each may visit at least CountEntriesMin entries.
         var stopAt = Math.Max(entriesMax, _counted + CountEntriesMin);
         foreach (var part in scope.Intersect(range))
         {
@@ -66,7 +67,7 @@ internal sealed class KeyScanner(ReadView view, SpanSet scope, long entriesMax)
                     return new KeyCount(keys, IsExact: false);
                 }
 
-                keys += place.PassLeaf(end, out var passed);
+                keys += place.SkipLeaf(end, out var passed);
                 _counted += passed;
             }
         }
@@ -74,7 +75,7 @@ internal sealed class KeyScanner(ReadView view, SpanSet scope, long entriesMax)
         return new KeyCount(keys, IsExact: true);
     }
 
-    private static unsafe StoredKeyValue Show(Record* record, IRangeSink sink, ValueReader values) =>
+    private static unsafe StoredKeyValue ToKeyValue(Record* record, IRangeSink sink, ValueReader values) =>
         sink.Values == ValueUse.Bytes
             ? values.Show(record)
             : Record.Show(record, []) with { UnreadLength = record->ValueLength };

@@ -13,9 +13,9 @@ internal unsafe ref struct RangeWalk(KvReader reader, RangeQuery query, long rev
     private readonly bool _filters = query.Filters;
     private ValueReader? _values;
     private Record* _single;
-    private Record* _seen;
+    private Record* _lastVisited;
     private long _taken;
-    private bool _isCut;
+    private bool _hasMore;
     private byte[] _cursor = [];
 
     // Created lazily: it is needed only to sort by value, or to read a value that is not in memory.
@@ -26,14 +26,14 @@ internal unsafe ref struct RangeWalk(KvReader reader, RangeQuery query, long rev
     {
         _single = KeyRange.IsSingle(query.RangeEnd.Span) ? reader.Find(query.Key.Span, revision) : null;
         var count = query is { NoCount: true, CountOnly: false } ? 0 : Count();
-        var isRead = query.CountOnly || TryRead();
+        var isCursorValid = query.CountOnly || TryRead();
         _values?.Dispose();
-        if (!isRead)
+        if (!isCursorValid)
         {
             return new RangeResult { Error = ReadError.UnknownCursor, Revision = current };
         }
 
-        return new RangeResult { Revision = current, Taken = _taken, Count = count, More = _isCut, Cursor = _cursor };
+        return new RangeResult { Revision = current, Taken = _taken, Count = count, More = _hasMore, Cursor = _cursor };
     }
 
     private long Count()
@@ -122,14 +122,14 @@ internal unsafe ref struct RangeWalk(KvReader reader, RangeQuery query, long rev
             return true;
         }
 
-        var isFilteredOut = !Passes(record);
+        var isFilteredOut = !MatchesFilters(record);
         if (isFilteredOut || TryTake(record))
         {
-            _seen = record;
+            _lastVisited = record;
             return true;
         }
 
-        _isCut = true;
+        _hasMore = true;
         _cursor = CursorTo(record);
         return false;
     }
@@ -172,12 +172,13 @@ internal unsafe ref struct RangeWalk(KvReader reader, RangeQuery query, long rev
     {
         var key = Record.Key(next);
         var goesDown = query.Order == SortOrder.Descend;
-        if (_seen is null)
+        if (_lastVisited is null)
         {
+            // No key was visited yet. A descending cursor is exclusive, so it must be just above the next key.
             return goesDown ? [.. key, 0] : key.ToArray();
         }
 
-        var seen = Record.Key(_seen);
+        var seen = Record.Key(_lastVisited);
         var common = seen.CommonPrefixLength(key);
         return (goesDown ? seen : key)[..(common + 1)].ToArray();
     }
@@ -196,12 +197,12 @@ internal unsafe ref struct RangeWalk(KvReader reader, RangeQuery query, long rev
             }
         }
 
-        foreach (var found in Gather(first))
+        foreach (var found in CollectSorted(first))
         {
             var record = (Record*)found;
             if (!TryTake(record))
             {
-                _isCut = true;
+                _hasMore = true;
 
                 // A result that was cut before sorting is not a prefix of the sorted range, so it cannot be resumed.
                 _cursor = query.CutsBeforeSorting ? [] : Record.Key(record).ToArray();
@@ -213,7 +214,7 @@ internal unsafe ref struct RangeWalk(KvReader reader, RangeQuery query, long rev
     }
 
     // Collects one more than the limit, to find out whether the result is truncated.
-    private List<nint> Gather(Record* first)
+    private List<nint> CollectSorted(Record* first)
     {
         var wanted = (int)Math.Min(_limit, FirstRecords.WantedMax - 1) + 1;
         using var other = new ValueReader(reader.Segments);
@@ -222,7 +223,7 @@ internal unsafe ref struct RangeWalk(KvReader reader, RangeQuery query, long rev
         for (; !place.IsAt(end); place.MoveNext())
         {
             var record = reader.VersionAt(place.Value, revision);
-            if (record is null || !Passes(record))
+            if (record is null || !MatchesFilters(record))
             {
                 continue;
             }
@@ -246,7 +247,7 @@ internal unsafe ref struct RangeWalk(KvReader reader, RangeQuery query, long rev
     }
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    private bool Passes(Record* record) => !_filters
+    private bool MatchesFilters(Record* record) => !_filters
         || (IsWithin(record->ModRevision, query.MinModRevision, query.MaxModRevision)
             && IsWithin(record->CreateRevision, query.MinCreateRevision, query.MaxCreateRevision));
 

@@ -94,7 +94,8 @@ public sealed class AlarmTable : ReplicatedTable
         }
 
         var others = Array.FindAll(_rows, other => other.Alarm != row.Alarm);
-        if (body[0] == 0)
+        var clearsAlarm = body[0] == 0;
+        if (clearsAlarm)
         {
             return new AlarmTable(others);
         }

@@ -83,6 +83,7 @@ internal sealed partial class AuthTable
         return new AuthTable(this) { Revision = Revision + 1, Users = Users.With(user) };
     }
 
+    // The root user cannot be deleted while authentication is enabled; see Enable.
     private Change DeleteUser(string name)
     {
         if (IsEnabled && name == Root)

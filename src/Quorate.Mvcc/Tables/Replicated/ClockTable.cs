@@ -119,6 +119,7 @@ internal sealed class ClockTable : ReplicatedTable
 
     internal override ReplicatedTable WithRow(ReadOnlySpan<byte> row, in StateLimits limits)
     {
+        // A gap row has the times before and after a possible clock jump. A cap row has a revision and a time limit.
         Require(row is [GapRow or CapRow, ..] && row.Length == RowBytes, "has only gaps and caps");
         var first = BinaryPrimitives.ReadInt64LittleEndian(row[1..]);
         var second = BinaryPrimitives.ReadInt64LittleEndian(row[(1 + sizeof(long))..]);

@@ -141,6 +141,7 @@ public sealed class MemberTable : ReplicatedTable
         return new MemberPublishCommand(member.Id, member.Name, member.ClientUrls);
     }
 
+    // Returns the index of the member or, if it is absent, the bitwise complement of the insertion index.
     private int PlaceOf(ulong id)
     {
         var low = 0;

@@ -90,6 +90,7 @@ internal sealed class WriteSlots : ReplicatedTable
     /// <inheritdoc/>
     internal override ReplicatedTable WithRow(ReadOnlySpan<byte> row, in StateLimits limits)
     {
+        // Each slot has a row. If any were evicted, a final short row has the log index of the last eviction.
         Require(EvictedUpTo == 0, "has no row after the index of the last eviction");
         if (row.Length == sizeof(ulong))
         {
