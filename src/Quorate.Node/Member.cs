@@ -104,12 +104,12 @@ public sealed partial class Member : IDisposable
     internal bool HasLeft => _group.MembershipState.HasLeft || _process.Hub.Conflict is not null;
 
     /// <inheritdoc cref="IHostedMember.DiskStall"/>
-    internal DiskStall DiskStall => HasLeft ? DiskStall.None : _group.HealthMonitor.Stalls.Stall;
+    internal DiskStall DiskStall => HasLeft ? DiskStall.None : _group.HealthMonitor.DiskStalls.Stall;
 
     /// <inheritdoc cref="IHostedMember.IsCutOff"/>
     internal bool IsCutOff => HasLostFiles
-        ? _group.HealthMonitor.Progress.IgnoresLeader
-        : _group.Membership.TakesPart && _group.HealthMonitor.Progress.IsCutOff;
+        ? _group.HealthMonitor.StallDetector.IgnoresLeader
+        : _group.Membership.ParticipatesInRaft && _group.HealthMonitor.StallDetector.IsCutOff;
 
     /// <inheritdoc cref="IHostedMember.HasLostFiles"/>
     internal bool HasLostFiles => _process.Files.Missing is not null;
@@ -221,7 +221,7 @@ public sealed partial class Member : IDisposable
         ArgumentNullException.ThrowIfNull(waiter);
         if (!_group.Inbox.TryPost(new ReadRequest(DeadlineIn(deadlineTicks), waiter)))
         {
-            waiter.Completed(new ReadOutcome(false, InboxRejection, LogIndex.Zero));
+            waiter.Completed(new ReadOutcome(Confirmed: false, InboxRejection, LogIndex.Zero));
         }
     }
 
@@ -295,7 +295,7 @@ public sealed partial class Member : IDisposable
             IsCorrupt = Corruption is not null || view.Alarms.StopsWrites,
             Conflict = _process.Hub.Conflict,
             MissingPath = _process.Files.Missing,
-            Stalls = raft.Leader == NodeId.None ? StallReport.None : _group.HealthMonitor.Progress.Current,
+            Stalls = raft.Leader == NodeId.None ? StallReport.None : _group.HealthMonitor.StallDetector.Current,
             IsShortOfRoom = _group.IsShortOfSpace,
             Memory = Space.Memory.Status,
             ShortMembers = !view.Alarms.StopsPuts ? [] : [.. view.Alarms.Alarms

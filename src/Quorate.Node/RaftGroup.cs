@@ -117,14 +117,14 @@ internal sealed class RaftGroup : IDisposable
                 Memory = new MemoryMonitor(options, process.Seams.MemoryLimitBytes, process.Logger),
                 IsReclaimingDisk = () => Apply.IsReclaimingDisk,
             },
-            Stalls = new DiskStallDetector(
+            DiskStalls = new DiskStallDetector(
                 _context, Status,
                 () => (process.Log.Syncs, process.Log.IsPending, process.Log.WritingBytes, process.Log.NoSpace)),
-            Progress = new StallDetector(_context, view, Status, link, process.Logger),
+            StallDetector = new StallDetector(_context, view, Status, link, process.Logger),
             Preference = new LeaderPreference(_context, view, Status, link, process.Logger),
-            Withdraw = isCorrupt =>
+            TakeOutOfService = isCorrupt =>
             {
-                Membership.Withdraw(isCorrupt);
+                Membership.TakeOutOfService(isCorrupt);
                 requests.Stop();
                 snapshots.Halt();
                 Watches.Close();

@@ -37,7 +37,7 @@ internal sealed class AlarmController(GroupContext context, ILogger logger)
         foreach (var alarm in alarms.Alarms.Where(one => one.Kind == AlarmKind.Corrupt && alarms.ClearsItself(one)))
         {
             var member = new NodeId(alarm.MemberId);
-            if (!cluster.Has(member) || cluster.IsSound(member))
+            if (!cluster.Has(member) || cluster.HasMatchingHashes(member))
             {
                 _pending.Add(proposals, new AlarmCommand(alarm, IsRaised: false, ClearsItself: true));
             }
@@ -47,13 +47,13 @@ internal sealed class AlarmController(GroupContext context, ILogger logger)
         // which are evenly spaced.
         if (!isExtraRound)
         {
-            WatchForDeadlock(alarms.StopsWrites ? null : cluster.FindDeadlock(own), proposals);
+            RaiseAlarmIfHashesStayTied(alarms.StopsWrites ? null : cluster.FindDeadlock(own), proposals);
         }
     }
 
     // Raises CORRUPT if the members' hashes keep differing and no hash has a quorum. It is then unknown which member is
     // corrupt, so the alarm names member 0, as in etcd.
-    private void WatchForDeadlock(string? deadlock, Queue<ProposalRequest> proposals)
+    private void RaiseAlarmIfHashesStayTied(string? deadlock, Queue<ProposalRequest> proposals)
     {
         _deadlockRounds = deadlock is null ? 0 : _deadlockRounds + 1;
         if (deadlock is not null && _deadlockRounds % DeadlockRoundsMax == 0)

@@ -30,9 +30,9 @@ internal sealed class DamagePolicy(GroupContext context, CoreView core, ValueRep
             return null;
         }
 
-        // Withdraw only after the cluster has been healthy without this member for a while. The wait differs for each
-        // voter, so that several damaged ones do not withdraw together.
-        _dispensableRounds = cluster.IsSoundWithout(context.Self) ? _dispensableRounds + 1 : 0;
+        // Stop only after the cluster has been healthy without this member for a while. The wait differs for each
+        // voter, so that several damaged ones do not stop together.
+        _dispensableRounds = cluster.HasIntactQuorumWithout(context.Self) ? _dispensableRounds + 1 : 0;
         var voters = core.Config.Config.Voters.ToArray();
         var rank = 1 + Math.Max(0, Array.IndexOf(voters, context.Self));
         if (_dispensableRounds > RoundsPerRank * rank)
@@ -41,10 +41,10 @@ internal sealed class DamagePolicy(GroupContext context, CoreView core, ValueRep
         }
 
         // A leader with missing values cannot send a snapshot, so it transfers leadership if a peer may need one.
-        // A member is sound if its hashes match the others', and intact if it also has no missing values.
+        // A member is intact if its hashes match the others' and it has no missing values.
         var mayTransfer =
             _dispensableRounds == 0 && core.Leader == context.Self && context.Clock.Now >= _nextTransferTick;
-        if (!mayTransfer || cluster.All.All(vitals => cluster.IsSound(vitals.Member)))
+        if (!mayTransfer || cluster.All.All(vitals => cluster.HasMatchingHashes(vitals.Member)))
         {
             return null;
         }

@@ -37,7 +37,7 @@ internal sealed class DirectoryMonitor(DataDirectory directory, Wal wal, MemberO
         if (Volatile.Read(ref _ticks) >= options.Ticks(TimeSpan.FromSeconds(1)))
         {
             Volatile.Write(ref _ticks, 0);
-            if (!HasLostFiles())
+            if (!DetectLostFiles())
             {
                 wal.MarkUnlinkedSegments();
                 _groups.ForEach(static group => group.Scrubber.RewriteDeletedCheckpoint());
@@ -45,6 +45,8 @@ internal sealed class DirectoryMonitor(DataDirectory directory, Wal wal, MemberO
         }
 
         SaveConflict();
+
+        // Only the first frame is recorded here. Checkpoints and the shutdown record the later positions.
         if (_savedFrame == 0)
         {
             SaveWalPosition();
@@ -52,7 +54,7 @@ internal sealed class DirectoryMonitor(DataDirectory directory, Wal wal, MemberO
     }
 
     /// <summary>Checks the files now.</summary>
-    public bool HasLostFiles()
+    public bool DetectLostFiles()
     {
         if (_missing is null && directory.FindUnlinked(wal) is { } path)
         {
@@ -68,7 +70,7 @@ internal sealed class DirectoryMonitor(DataDirectory directory, Wal wal, MemberO
     public void SaveWalPosition()
     {
         var frame = wal.WrittenFrame;
-        if (frame == _savedFrame || HasLostFiles())
+        if (frame == _savedFrame || DetectLostFiles())
         {
             return;
         }

@@ -11,7 +11,7 @@ internal sealed class DiskStallDetector(
     private const long BytesPerTimeout = 16 * 1024 * 1024;
 
     private long _syncs;
-    private long _flowedAt;
+    private long _progressTick;
     private bool _wasFull;
     private volatile DiskStall _stall;
 
@@ -30,15 +30,17 @@ internal sealed class DiskStallDetector(
     {
         var raft = status.Raft;
         var log = readLog();
+
+        // The wait starts over when an fsync completes, and when the disk becomes full or has space again.
         var isWaiting = log.IsPending && log.Syncs == _syncs && log.NoSpace == _wasFull;
         _wasFull = log.NoSpace;
         _syncs = log.Syncs;
         if (!isWaiting)
         {
-            _flowedAt = context.Clock.Now;
+            _progressTick = context.Clock.Now;
         }
 
-        var waitingTicks = context.Clock.Now - _flowedAt;
+        var waitingTicks = context.Clock.Now - _progressTick;
 
         // A large write is allowed more time, so its wait is scaled down.
         WaitingTicks = waitingTicks / (1 + (log.WritingBytes / BytesPerTimeout));

@@ -54,6 +54,8 @@ internal sealed class FollowerProgress(int silenceTicks)
         _failuresSeen = failures;
         var isBehind = _lag.Update(follower.Match, leader.Commit, now);
         var waitedTicks = now - _movedAt;
+
+        // The link is at fault if its connections keep failing and the follower has stored nothing new for a while.
         if (_lost >= FailuresMin && waitedTicks >= silenceTicks)
         {
             return StallCause.Link;

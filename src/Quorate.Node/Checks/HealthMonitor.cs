@@ -50,18 +50,16 @@ internal sealed class HealthMonitor(
     public required SpaceMonitor Space { get; init; }
 
     /// <summary>Detects that the disk hangs.</summary>
-    public required DiskStallDetector Stalls { get; init; }
+    public required DiskStallDetector DiskStalls { get; init; }
 
     /// <summary>Detects the members that do not keep up with the log.</summary>
-    public required StallDetector Progress { get; init; }
+    public required StallDetector StallDetector { get; init; }
 
     /// <summary>Acts on the leader priorities in the health reports.</summary>
     public required LeaderPreference Preference { get; init; }
 
-    /// <summary>
-    /// Takes this member out of service, because its state is corrupt (true) or its files are gone (false).
-    /// </summary>
-    public required Action<bool> Withdraw { get; init; }
+    /// <summary>Stops this member's part in Raft, and its requests, snapshots and watches.</summary>
+    public required OutOfServiceHandler TakeOutOfService { get; init; }
 
     /// <summary>
     /// Called once, when this corrupt member may discard its state and its log. The host then restarts the member.
@@ -93,7 +91,7 @@ internal sealed class HealthMonitor(
         {
             _reports.Add((vitals, context.Clock.Now));
             Preference.OnVitals(vitals);
-            Progress.OnVitals(vitals);
+            StallDetector.OnVitals(vitals);
         }
     }
 
@@ -103,12 +101,12 @@ internal sealed class HealthMonitor(
     public void Tick(Queue<ProposalRequest> proposals)
     {
         Space.Tick();
-        Stalls.Tick(Stalls.IsBlocked ? VitalsOf(core.Leader) : null);
+        DiskStalls.Tick(DiskStalls.IsBlocked ? VitalsOf(core.Leader) : null);
         _vitalsOf ??= VitalsOf;
-        Progress.Tick(Stalls.WaitingTicks, _vitalsOf);
-        var isImpaired = Stalls.IsBlocked || _corruption is not null || repairer.MissingValues > 0
+        StallDetector.Tick(DiskStalls.WaitingTicks, _vitalsOf);
+        var isImpaired = DiskStalls.IsBlocked || _corruption is not null || repairer.MissingValues > 0
             || repairer.FullCopyReason is not null;
-        var isUnfit = Space.Disk.IsShort || Space.Memory.IsShort || Progress.IsDistrusted;
+        var isUnfit = Space.Disk.IsShort || Space.Memory.IsShort || StallDetector.HasRecentlySteppedDown;
         Preference.Tick(isImpaired, isUnfit);
         RunRoundIfDue(proposals);
     }
@@ -136,7 +134,7 @@ internal sealed class HealthMonitor(
         }
 
         // Between two regular rounds, an extra one runs only if there is something new to report or act on.
-        if (isExtra && !hasNews && !Preference.HasNews && !Progress.HasNews)
+        if (isExtra && !hasNews && !Preference.HasNews && !StallDetector.HasNews)
         {
             return;
         }
@@ -161,13 +159,13 @@ internal sealed class HealthMonitor(
             _corruption = finding;
             own = ComputeVitals(view);
             logger.StateIsCorrupt(finding);
-            Withdraw(true);
+            TakeOutOfService(isCorrupt: true);
         }
 
         // Until it has applied an entry of the leader's term, a member's state may be stale.
         var isCurrent = _corruption is null && core.Leader != NodeId.None && own.Applied.Term == core.Term;
         Space.Update(view, cluster, isCurrent ? proposals : null);
-        Send(own with { Candidacy = Preference.Report(), Stalls = Progress.Report() }, cluster, view.Alarms);
+        Send(own with { Candidacy = Preference.Report(), Stalls = StallDetector.Report() }, cluster, view.Alarms);
         LogAlarms(view.Alarms.Alarms);
         if (isCurrent && core.Leader == context.Self)
         {
@@ -242,3 +240,7 @@ internal sealed class HealthMonitor(
         }
     }
 }
+
+/// <summary>Takes a member out of service.</summary>
+/// <param name="isCorrupt">True if its state is corrupt, and false if its files are gone.</param>
+internal delegate void OutOfServiceHandler(bool isCorrupt);

@@ -26,7 +26,7 @@ internal sealed class LeaderPreference(
 
     // The last transfer to this member. It is active if an operator asked for it, and then suspends automatic
     // transfers.
-    private (NodeId From, Term Term, long Since, bool IsActive) _hold;
+    private (NodeId From, Term Term, long Since, bool IsActive) _manualTransfer;
     private (bool IsReady, bool IsYielding) _own, _reported;
     private Candidate? _target;
     private Lag _applyLag;
@@ -66,9 +66,10 @@ internal sealed class LeaderPreference(
         _priorities = [.. _peers.Select(static known => (known.Id, known.Priority))];
 
         // The request to take over uses another connection, and can overtake the report that gives its reason.
-        if (peer.Id == _hold.From && peer.Report is { IsYielding: true } && Now - _hold.Since < _electionTicks)
+        if (peer.Id == _manualTransfer.From && peer.Report is { IsYielding: true }
+            && Now - _manualTransfer.Since < _electionTicks)
         {
-            _hold.IsActive = false;
+            _manualTransfer.IsActive = false;
         }
     }
 
@@ -79,9 +80,9 @@ internal sealed class LeaderPreference(
         peer?.StableSince = null;
 
         // A release without priorities does not say why it transferred leadership. It has turned out to be a shutdown.
-        if (id == _hold.From && peer?.Report is null)
+        if (id == _manualTransfer.From && peer?.Report is null)
         {
-            _hold.IsActive = false;
+            _manualTransfer.IsActive = false;
         }
     }
 
@@ -89,11 +90,11 @@ internal sealed class LeaderPreference(
     public void OnTimeoutNow(Message.TimeoutNow order)
     {
         var hasStartedElection = core.Leader == NodeId.None && core.Term > order.Term;
-        if (hasStartedElection && order.Term > _hold.Term)
+        if (hasStartedElection && order.Term > _manualTransfer.Term)
         {
             // A leader that transfers leadership by its own decision reports that it is yielding.
             var isByOperator = Find(order.From)?.Report is not { IsYielding: true };
-            _hold = (order.From, order.Term, Now, isByOperator);
+            _manualTransfer = (order.From, order.Term, Now, isByOperator);
         }
     }
 
@@ -122,6 +123,8 @@ internal sealed class LeaderPreference(
         }
 
         TransferIfDue();
+
+        // This member reports whether it could take over (ready), and whether it is giving up leadership (yielding).
         var keepsUp = _applyLag.Measure(core.AppliedIndex, core.Commit, Now) < _electionTicks;
         var isReady = context.Options.LeaderPriority > 0 && keepsUp && !isImpaired && !isUnfit && !_isStopping;
         var isYielding = isImpaired || (_isStopping && Leads) || _target is not null;
@@ -130,13 +133,14 @@ internal sealed class LeaderPreference(
 
     private void TransferIfDue()
     {
-        if (!Leads || core.TransferTarget != NodeId.None || core.IsChanging || _isStopping || _hold.IsActive)
+        var canTransfer = Leads && core.TransferTarget == NodeId.None && !core.IsChanging && !_isStopping;
+        if (!canTransfer || _manualTransfer.IsActive)
         {
             return;
         }
 
         // Wait for a better candidate that will be due soon, instead of transferring twice.
-        var best = FindBest(context.Options.LeaderPriority, Now + Ticks(StableElections));
+        var best = FindBest(context.Options.LeaderPriority, Now + ElectionTimeouts(StableElections));
         if (best is not null && DueAt(best) <= Now)
         {
             _target = best;
@@ -172,21 +176,21 @@ internal sealed class LeaderPreference(
             if (Find(_leader.Id) is { } previous && previous.Priority > priority)
             {
                 // Losing leadership to a lower priority is a failure. Leading for long enough cancels the earlier ones.
-                var hasLedLong = Now - _leader.Since >= Ticks(ProvenElections);
+                var hasLedLong = Now - _leader.Since >= ElectionTimeouts(ProvenElections);
                 previous.Failures = hasLedLong ? 1 : previous.Failures + 1;
             }
 
             _leader = (leader, Now);
         }
 
-        // The hold suspends automatic transfers, so that they do not undo an operator's transfer to this member.
-        if (leader != context.Self || Now - _hold.Since >= Ticks(HoldElections))
+        // An operator's transfer to this member suspends automatic transfers for a while, so that they do not undo it.
+        if (leader != context.Self || Now - _manualTransfer.Since >= ElectionTimeouts(HoldElections))
         {
-            _hold.IsActive = false;
+            _manualTransfer.IsActive = false;
         }
     }
 
-    // Whether this leader could transfer leadership to the peer now. Ticks(n) is n election timeouts.
+    // Whether this leader could transfer leadership to the peer now.
     private bool IsEligible(Candidate peer)
     {
         if (!Leads || peer.Report is not { IsReady: true } report)
@@ -194,7 +198,7 @@ internal sealed class LeaderPreference(
             return false;
         }
 
-        var isReportStale = Now - peer.ReportedAt > Ticks(2);
+        var isReportStale = Now - peer.ReportedAt > ElectionTimeouts(2);
         if (isReportStale || !link.IsUp(peer.Id) || !core.Config.Config.Voters.Contains(peer.Id))
         {
             return false;
@@ -209,7 +213,7 @@ internal sealed class LeaderPreference(
                 // A transfer blocks writes until its target has the whole log, and fails after an election timeout.
                 // So the target must lag by less than three quarters of that time.
                 var lagTicks = peer.Lag.Measure(follower.Match, core.Commit, Now);
-                isCaughtUp = responds && 4 * lagTicks < Ticks(3);
+                isCaughtUp = responds && 4 * lagTicks < ElectionTimeouts(3);
             }
             else if (responds && link.IsUp(follower.Id) && !report.Connected.Contains(follower.Id))
             {
@@ -244,9 +248,10 @@ internal sealed class LeaderPreference(
 
     // A single failure, such as a restart, does not lengthen the wait.
     private long DueAt(Candidate peer) =>
-        peer.StableSince + Ticks(StableElections << Math.Clamp(peer.Failures - 1, 0, DoublingsMax)) ?? long.MaxValue;
+        peer.StableSince + ElectionTimeouts(StableElections << Math.Clamp(peer.Failures - 1, 0, DoublingsMax))
+        ?? long.MaxValue;
 
-    private long Ticks(int elections) => (long)elections * _electionTicks;
+    private long ElectionTimeouts(int elections) => (long)elections * _electionTicks;
 
     private Candidate? Find(NodeId id) => _peers.Find(peer => peer.Id == id);
 

@@ -39,8 +39,8 @@ internal sealed class Scrubber : IDisposable
     private readonly Action _wantSnapshot;
     private readonly (IEnumerator<long> Steps, long Due)[] _walks;
     private volatile RecordAudit? _audit;
-    private volatile bool _hasFoundChange;
-    private string? _deletedRoot;
+    private volatile bool _isMemoryCorrupt;
+    private string? _reportedMissingPath;
     private volatile ScrubProgress _progress = new(Next: 0, Last: 0, CompletedAt: 0);
     private bool _hasProgressFile;
     private long _quietUntil;
@@ -85,7 +85,7 @@ internal sealed class Scrubber : IDisposable
 
     /// <summary>Describes the corruption that was detected in memory; null if there is none.</summary>
     public string? Change =>
-        _hasFoundChange ? "records in memory have changed since they were last verified" : _segments.MemoryDamage;
+        _isMemoryCorrupt ? "records in memory have changed since they were last verified" : _segments.MemoryDamage;
 
     /// <inheritdoc cref="ScrubProgress.CompletedAt"/>
     public long CompletedAt => _progress.CompletedAt;
@@ -105,9 +105,10 @@ internal sealed class Scrubber : IDisposable
             return;
         }
 
-        if (_deletedRoot != path)
+        // The snapshot file, which is the checkpoint's root, is gone. Report that once for each file.
+        if (_reportedMissingPath != path)
         {
-            _deletedRoot = path;
+            _reportedMissingPath = path;
             _snapshots.Report(new StorageFact.DamageFound(path, "the file is missing"));
         }
 
@@ -148,7 +149,7 @@ internal sealed class Scrubber : IDisposable
     {
         // The scrub period in which the last pass ended; null if a pass is unfinished or none has run.
         long? done = _progress is { Next: 0, CompletedAt: > 0 } ? _schedule.PeriodOf(_progress.CompletedAt) : null;
-        while (!_hasFoundChange)
+        while (!_isMemoryCorrupt)
         {
             while (!_schedule.IsDueAfter(done))
             {
@@ -195,7 +196,7 @@ internal sealed class Scrubber : IDisposable
                 yield return run.Next;
             }
 
-            _hasFoundChange = run.FoundChange;
+            _isMemoryCorrupt = run.FoundChange;
             if (run.IsComplete)
             {
                 _audit = run;
@@ -310,6 +311,8 @@ internal sealed class Scrubber : IDisposable
     private void CheckFiles(SegmentFile? file)
     {
         file?.CheckFiles();
+
+        // A missing file counts as index damage too. The next checkpoint rewrites such a segment.
         if (file?.Damage == SegmentDamage.Index)
         {
             _wantSnapshot();

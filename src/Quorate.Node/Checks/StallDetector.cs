@@ -37,14 +37,14 @@ internal sealed class StallDetector(
     /// <summary>Whether the cluster continues without this member because its link is stalled. Thread-safe.</summary>
     public bool IsCutOff => _isCutOff;
 
-    /// <summary>Whether the other members have a leader, while this one has withdrawn. Thread-safe.</summary>
+    /// <summary>Whether the other members have a leader, while this one is out of service. Thread-safe.</summary>
     public bool IgnoresLeader => Now < Volatile.Read(ref _leaderHeardUntil);
 
     /// <summary>Whether peers need a new health report now.</summary>
     public bool HasNews => !ReferenceEquals(_own, _reported);
 
     /// <summary>Whether this member has recently stepped down, so that its own link is suspect.</summary>
-    public bool IsDistrusted => Now < _distrustedUntil;
+    public bool HasRecentlySteppedDown => Now < _distrustedUntil;
 
     /// <summary>Whether this member leads and must step down in this iteration of the node loop.</summary>
     public bool MustStepDown { get; private set; }
@@ -157,6 +157,8 @@ internal sealed class StallDetector(
     {
         var failures = link.FailuresOf(follower.Id);
         var progress = _followers.Find(known => known.Id == follower.Id).Progress;
+
+        // A follower that is new or does not respond is not stalled, and its observation starts over.
         if (progress is null)
         {
             progress = new FollowerProgress(_silenceTicks);
@@ -226,6 +228,8 @@ internal sealed class StallDetector(
     private bool CanOthersLead(RaftStatus raft) =>
         ClusterVitals.IsQuorum(raft.Config, id => Responds(raft, id) && _own.CauseOf(id) != StallCause.Disk);
 
+    // Only a leader logs that a member has resumed. A member that has stopped responding also leaves the report, but
+    // has not resumed.
     private void LogChanges(StallReport next, bool leads)
     {
         foreach (var member in next.Members.Except(_own.Members))

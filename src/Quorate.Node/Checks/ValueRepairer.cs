@@ -30,7 +30,7 @@ internal sealed class ValueRepairer(
     private const int RetryDoublingsMax = 5;
 
     private IEnumerator<bool>? _pass;
-    private (long Findings, int Links, bool IsStuck, HistoryFloors Floors) _conditions;
+    private (long Findings, int Links, bool IsApplyBlocked, HistoryFloors Floors) _conditions;
     private long _retryTick;
     private int _retries;
     private int _logged;
@@ -39,7 +39,7 @@ internal sealed class ValueRepairer(
     private volatile int _missingValues;
 
     // The applied index after which no full copy is needed, because apply was waiting for a value that has arrived.
-    private ulong _stuckAt;
+    private ulong _fullCopyUntilIndex;
 
     /// <summary>Returns the current configuration.</summary>
     public required Func<ClusterConfig> Config { get; init; }
@@ -55,7 +55,9 @@ internal sealed class ValueRepairer(
 
     /// <summary>Describes damage that only a copy of the whole state can repair, if any. Thread-safe.</summary>
     public string? FullCopyReason =>
-        _fullCopyReason is { } reason && state.Root.Applied.Index <= Volatile.Read(ref _stuckAt) ? reason : null;
+        _fullCopyReason is { } reason && state.Root.Applied.Index <= Volatile.Read(ref _fullCopyUntilIndex)
+            ? reason
+            : null;
 
     /// <summary>Whether there is no damage to repair. Thread-safe.</summary>
     public bool IsIdle => segments.Damaged.Count == 0 && _missingValues == 0;
@@ -117,7 +119,8 @@ internal sealed class ValueRepairer(
             return false;
         }
 
-        var conditions = (segments.DamageChanges, ListPeers().Count(link.IsUp), state.IsStuck, state.Root.Floors);
+        var conditions =
+            (segments.DamageChanges, ListPeers().Count(link.IsUp), state.IsApplyBlocked, state.Root.Floors);
         if (conditions != _conditions)
         {
             _conditions = conditions;
@@ -145,7 +148,7 @@ internal sealed class ValueRepairer(
         {
             // Ignore the memory limit if a committed entry cannot be applied until a value is repaired. The checkpoint
             // that would free memory might never happen while that entry is blocked.
-            if (memoryBytes < MemoryBytesMax || state.IsStuck)
+            if (memoryBytes < MemoryBytesMax || state.IsApplyBlocked)
             {
                 foreach (var hasWorked in Repair(file, mayScan: memoryBytes < MemoryBytesMax))
                 {
@@ -171,6 +174,7 @@ internal sealed class ValueRepairer(
         }
     }
 
+    // Finds a file's damaged values and fetches copies. Yields true after work, and false while it waits for a peer.
     private IEnumerable<bool> Repair(SegmentFaults file, bool mayScan)
     {
         if (file.NeedsScan && mayScan)
@@ -237,6 +241,7 @@ internal sealed class ValueRepairer(
         return false;
     }
 
+    // Looks for intact copies of the values. Yields true after work, and false while it waits for a peer.
     private IEnumerable<bool> Fetch(SegmentFaults file, DamagedValue[] values)
     {
         // Try a local read before asking peers: the value may be cached or in a newer file, or the read error may have
@@ -248,18 +253,18 @@ internal sealed class ValueRepairer(
             yield return true;
         }
 
-        foreach (var hasWorked in ListPeers().SelectMany(peer => Ask(peer, searches)))
+        foreach (var hasWorked in ListPeers().SelectMany(peer => FetchFromPeer(peer, searches)))
         {
             yield return hasWorked;
         }
 
         // A peer of an old release cannot send single values, so a full copy is needed however far apply advances.
         var hasOldPeer = ListPeers().Any(peer => link.FeatureLevelOf(peer) is > 0 and < ValueMessage.Level);
-        Volatile.Write(ref _stuckAt, hasOldPeer ? ulong.MaxValue : state.Root.Applied.Index);
+        Volatile.Write(ref _fullCopyUntilIndex, hasOldPeer ? ulong.MaxValue : state.Root.Applied.Index);
         foreach (var search in searches.Where(static search => search.Value.IsMissing))
         {
-            search.Value.NeedsFullCopy = hasOldPeer || (search.IsCompactedOnPeer && state.IsStuck);
-            GiveUp(file, search);
+            search.Value.NeedsFullCopy = hasOldPeer || (search.IsCompactedOnPeer && state.IsApplyBlocked);
+            RecordNotFound(file, search);
         }
 
         Progressed?.Invoke();
@@ -267,7 +272,7 @@ internal sealed class ValueRepairer(
 
     // Requests the missing values from one peer, and waits for its response. The deadline is extended, up to a limit,
     // while data arrives from that peer.
-    private IEnumerable<bool> Ask(NodeId peer, Search[] all)
+    private IEnumerable<bool> FetchFromPeer(NodeId peer, Search[] all)
     {
         var searches = Array.FindAll(all, static search => search.Value.IsMissing);
         var ids = Array.ConvertAll(searches, static search => search.Value.Id);
@@ -297,7 +302,7 @@ internal sealed class ValueRepairer(
     }
 
     // Records that this pass found no copy of a value. It counts as lost only if no member may still have one.
-    private void GiveUp(SegmentFaults file, Search search)
+    private void RecordNotFound(SegmentFaults file, Search search)
     {
         var value = search.Value;
         var result = search.MayExist ? RepairState.Unavailable : RepairState.Lost;

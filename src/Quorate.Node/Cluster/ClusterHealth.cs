@@ -56,6 +56,7 @@ internal sealed record ClusterHealth(
             stalled.AddRange(slow.Select(static id => new StalledMember(id, StallCause.Slow)));
         }
 
+        // A quorum that is missing only because members do not respond is no stall, so it is not reported here.
         var delaysQuorum = stalled.Exists(static one => one.Cause == StallCause.Slow);
         var hasStoppedMember = working.Count < members.Count;
         var blocksQuorum = delaysQuorum || (!hasQuorum && hasStoppedMember);

@@ -71,14 +71,14 @@ internal sealed class ClusterVitals(ClusterConfig config, IReadOnlyList<Vitals> 
     }
 
     /// <summary>Whether a member reports its hashes, and they match those of all other members.</summary>
-    public bool IsSound(NodeId member) =>
+    public bool HasMatchingHashes(NodeId member) =>
         Of(member) is { IsCorrupt: false, Entries.Newest: > 0 } vitals && !DifferencesOf(vitals).Any();
 
     /// <summary>Whether a member's hashes match those of the others, and it reports no missing values.</summary>
-    public bool IsIntact(NodeId member) => IsSound(member) && Of(member) is { IsMissingValues: false };
+    public bool IsIntact(NodeId member) => HasMatchingHashes(member) && Of(member) is { IsMissingValues: false };
 
     /// <summary>Whether the other members include a quorum with matching hashes and no missing values.</summary>
-    public bool IsSoundWithout(NodeId member) => IsQuorum(id => id != member && IsIntact(id));
+    public bool HasIntactQuorumWithout(NodeId member) => IsQuorum(id => id != member && IsIntact(id));
 
     /// <summary>
     /// Whether this corrupt member may discard its data to repair itself: a quorum of other members must allow the

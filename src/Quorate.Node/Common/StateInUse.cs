@@ -14,7 +14,7 @@ internal sealed class StateInUse(StateMachine machine) : IDisposable
     private volatile bool _isMemoryLow;
 
     /// <summary>Whether apply is waiting, because the next entry needs a value that is damaged.</summary>
-    public bool IsStuck
+    public bool IsApplyBlocked
     {
         get => _isStuck;
         set => _isStuck = value;

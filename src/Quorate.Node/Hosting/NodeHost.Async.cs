@@ -8,7 +8,7 @@ namespace Quorate.Node;
 /// </content>
 public sealed partial class NodeHost
 {
-    private CancellationTokenSource _ends = new();
+    private CancellationTokenSource _replaced = new();
 
     // The last status of the old member instance. It is reported while an identity change replaces that instance.
     private MemberStatus _last;
@@ -77,7 +77,7 @@ public sealed partial class NodeHost
         {
             try
             {
-                return Restored(_member).Watches;
+                return RequireServing(_member).Watches;
             }
             catch (ObjectDisposedException)
             {
@@ -109,7 +109,7 @@ public sealed partial class NodeHost
         var member = _member;
         try
         {
-            var view = Restored(member).OpenView();
+            var view = RequireServing(member).OpenView();
             if (view.Root.IsUnloaded)
             {
                 view.Dispose();
@@ -211,8 +211,8 @@ public sealed partial class NodeHost
         var startedAt = _time.GetTimestamp();
         while (true)
         {
-            var (member, ends) = Current();
-            using var either = CancellationTokenSource.CreateLinkedTokenSource(ends, cancellationToken);
+            var (member, replaced) = Current();
+            using var either = CancellationTokenSource.CreateLinkedTokenSource(replaced, cancellationToken);
             var left = timeout - _time.GetElapsedTime(startedAt);
             if (left < TimeSpan.Zero)
             {
@@ -223,7 +223,7 @@ public sealed partial class NodeHost
             {
                 return await member.WaitForAsync(holds, left, _time, either.Token);
             }
-            catch (OperationCanceledException) when (ends.IsCancellationRequested)
+            catch (OperationCanceledException) when (replaced.IsCancellationRequested)
             {
                 cancellationToken.ThrowIfCancellationRequested();
             }
@@ -239,7 +239,7 @@ public sealed partial class NodeHost
                 await Task.Delay(left, _time, either.Token).ConfigureAwait(
                     ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
                 cancellationToken.ThrowIfCancellationRequested();
-                if (!ends.IsCancellationRequested)
+                if (!replaced.IsCancellationRequested)
                 {
                     throw new MemberRestartingException();
                 }
@@ -274,7 +274,7 @@ public sealed partial class NodeHost
         return waiter.Task;
     }
 
-    private static Member Restored(Member member)
+    private static Member RequireServing(Member member)
     {
         if (member.Corruption is not null)
         {
@@ -301,8 +301,8 @@ public sealed partial class NodeHost
         CancellationTokenSource ended;
         lock (_gate)
         {
-            ended = _ends;
-            _ends = new CancellationTokenSource();
+            ended = _replaced;
+            _replaced = new CancellationTokenSource();
         }
 
         // Cancel asynchronously. Otherwise the waiting callers would resume inline on this thread, in the middle of the
@@ -312,11 +312,11 @@ public sealed partial class NodeHost
 
     private bool IsReplaced(Member member) => _isRestarting || !ReferenceEquals(member, _member);
 
-    private (Member Member, CancellationToken Ends) Current()
+    private (Member Member, CancellationToken Replaced) Current()
     {
         lock (_gate)
         {
-            return (_member, _ends.Token);
+            return (_member, _replaced.Token);
         }
     }
 }

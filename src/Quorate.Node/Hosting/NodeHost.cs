@@ -104,7 +104,7 @@ public sealed partial class NodeHost : IHostedMember, IDisposable
 
         try
         {
-            Take(step.Step);
+            ChangeIdentity(step.Step);
         }
         catch
         {
@@ -139,15 +139,16 @@ public sealed partial class NodeHost : IHostedMember, IDisposable
         }
 
         var status = Status;
-        Become(
+        RequestIdentityChange(
             new IdentityStep.BeginCluster(name, peerUrls),
-            isAlreadyDone: status.NodeState == NodeState.Alone && status.Name == name && IsAt(status, peerUrls),
+            isAlreadyDone: status.NodeState == NodeState.Alone && status.Name == name
+                && IsSoleMemberAt(status, peerUrls),
             waiter);
     }
 
     /// <summary>Resets a node that holds no data, so that it has new ids and belongs to no cluster.</summary>
     public void BecomeUnconfigured(IChangeWaiter waiter) =>
-        Become(new IdentityStep.LeaveAll(), Status.NodeState == NodeState.Unconfigured, waiter);
+        RequestIdentityChange(new IdentityStep.LeaveAll(), Status.NodeState == NodeState.Unconfigured, waiter);
 
     /// <summary>Stops accepting requests and completes all waiters. Do not run any loop afterwards.</summary>
     public void Stop()
@@ -160,7 +161,7 @@ public sealed partial class NodeHost : IHostedMember, IDisposable
             _pending = null;
         }
 
-        untaken?.Asker?.Completed(IsStopping);
+        untaken?.Asker?.Completed(StoppingOutcome);
         if (!_isRestarting)
         {
             _member.Stop();
@@ -208,10 +209,10 @@ public sealed partial class NodeHost : IHostedMember, IDisposable
         _logger.Stops(cause.Message, cause);
     }
 
-    private static ChangeOutcome IsStopping =>
+    private static ChangeOutcome StoppingOutcome =>
         ChangeOutcome.NotDone(ChangeRefusal.ShuttingDown, "this node is stopping");
 
-    private static bool IsAt(MemberStatus status, IReadOnlyList<string> peerUrls) =>
+    private static bool IsSoleMemberAt(MemberStatus status, IReadOnlyList<string> peerUrls) =>
         status.Members is [var self] && self.PeerUrls.Order(StringComparer.Ordinal)
             .SequenceEqual(peerUrls.Order(StringComparer.Ordinal), StringComparer.Ordinal);
 
@@ -240,11 +241,11 @@ public sealed partial class NodeHost : IHostedMember, IDisposable
     }
 
     // Schedules an identity change, provided that the node has no data. The waiter gets the outcome.
-    private void Become(IdentityStep step, bool isAlreadyDone, IChangeWaiter waiter)
+    private void RequestIdentityChange(IdentityStep step, bool isAlreadyDone, IChangeWaiter waiter)
     {
         ArgumentNullException.ThrowIfNull(waiter);
         var member = _member;
-        if (IsLeaving(member))
+        if (IsFailedOrReplaced(member))
         {
             // An identity change is already in progress, so the member's status cannot be relied on.
             waiter.Completed(ExplainRejection(member));
@@ -264,9 +265,9 @@ public sealed partial class NodeHost : IHostedMember, IDisposable
             {
                 waiter.Completed(ExplainRejection(member));
             }
-            else if (!TryPend(new PendingStep(step, waiter)))
+            else if (!TrySchedule(new PendingStep(step, waiter)))
             {
-                waiter.Completed(IsStopping);
+                waiter.Completed(StoppingOutcome);
             }
         });
     }
@@ -274,13 +275,13 @@ public sealed partial class NodeHost : IHostedMember, IDisposable
     // Only queues the identity change. The change stops the member, and this call comes from one of that member's own
     // loops, so PumpHost performs the change later.
     private void OnTakenOver(Invitation invitation) =>
-        TryPend(new PendingStep(new IdentityStep.Follow(invitation), Asker: null));
+        TrySchedule(new PendingStep(new IdentityStep.Follow(invitation), Asker: null));
 
     private void OnRepairAllowed(string finding)
     {
         if (_repairs++ < _options.RepairsMax)
         {
-            TryPend(new PendingStep(new IdentityStep.Repair(finding), Asker: null));
+            TrySchedule(new PendingStep(new IdentityStep.Repair(finding), Asker: null));
         }
         else
         {
@@ -297,7 +298,7 @@ public sealed partial class NodeHost : IHostedMember, IDisposable
         return member;
     }
 
-    private bool TryPend(PendingStep step)
+    private bool TrySchedule(PendingStep step)
     {
         lock (_gate)
         {
@@ -329,7 +330,7 @@ public sealed partial class NodeHost : IHostedMember, IDisposable
         }
     }
 
-    private void Take(IdentityStep step)
+    private void ChangeIdentity(IdentityStep step)
     {
         _isRestarting = true;
         lock (_nodePump)
@@ -375,7 +376,7 @@ public sealed partial class NodeHost : IHostedMember, IDisposable
         MemberReplaced(next, step);
     }
 
-    private bool IsLeaving(Member member) => _hasFailed || IsReplaced(member);
+    private bool IsFailedOrReplaced(Member member) => _hasFailed || IsReplaced(member);
 
     private ChangeOutcome ExplainRejection(Member member)
     {
@@ -383,14 +384,14 @@ public sealed partial class NodeHost : IHostedMember, IDisposable
         {
             if (_isStopping)
             {
-                return IsStopping;
+                return StoppingOutcome;
             }
         }
 
         var status = Status;
         return status.NodeState switch
         {
-            _ when IsLeaving(member) => ChangeOutcome.NotDone(
+            _ when IsFailedOrReplaced(member) => ChangeOutcome.NotDone(
                 ChangeRefusal.Busy, $"\"{status.Name}\" is switching to a new member identity; try again"),
             NodeState.Member => ChangeOutcome.NotDone(
                 ChangeRefusal.OtherCluster,

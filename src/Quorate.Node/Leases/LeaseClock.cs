@@ -59,6 +59,8 @@ internal sealed class LeaseClock(MemberTime time, MemberOptions options)
         var countedMs = IsRunning ? Math.Min(passedMs, contactMs) : 0;
         _realMs = realMs;
         _outageMs += passedMs - countedMs;
+
+        // A follower that hears from a leader forgets the outage, because only the leader restarts leases after one.
         if (IsRunning && raft.Role != RaftRole.Leader)
         {
             _outageMs = 0;
@@ -124,6 +126,7 @@ internal sealed class LeaseClock(MemberTime time, MemberOptions options)
             }
         }
 
+        // The set of outgoing voters is empty outside a joint configuration.
         return voters.IsEmpty || heard > voters.Length / 2;
     }
 

@@ -76,6 +76,8 @@ internal sealed class LeaseExpirer(LeaseClock clock) : IProposalWaiter
     public List<byte[]> Next(StateInUse store, ulong term, long clusterTimeMs)
     {
         var isNewTerm = Interlocked.Exchange(ref _term, term) != term;
+
+        // Count the grants before reading the state, so that the state has every lease that is dequeued below.
         var granted = _granted.Count;
         var state = store.Root;
         var leases = state.Tables.Leases;

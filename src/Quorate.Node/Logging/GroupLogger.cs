@@ -9,7 +9,7 @@ namespace Quorate.Node;
 internal sealed class GroupLogger(ILogger logger, NodeMetrics metrics, IReadOnlyList<MemberInfo> members)
 {
     private readonly Dictionary<NodeId, string> _handshakeNames = [];
-    private Term _askedBefore;
+    private Term _lastPreVoteTerm;
     private string? _lastLeader;
     private LogIndex _reportedConfig;
     private string _reportedMembers = "";
@@ -54,10 +54,10 @@ internal sealed class GroupLogger(ILogger logger, NodeMetrics metrics, IReadOnly
             case RaftFact.SteppedDown { From: RaftRole.Leader } down:
                 logger.SteppedDown("leader", down.Term, CoreText.Of(down.Because, FindName));
                 return true;
-            case RaftFact.PreVoteStarted started when started.Asked != _askedBefore:
+            case RaftFact.PreVoteStarted started when started.Asked != _lastPreVoteTerm:
                 // Log a pre-vote only once per term, because a member without a quorum repeats it forever. Automatic
                 // pre-votes are not logged at all until this member has seen its first leader.
-                _askedBefore = started.Asked;
+                _lastPreVoteTerm = started.Asked;
                 if (_lastLeader is not null || started.Because == ElectionCause.Asked)
                 {
                     logger.AsksToBeElected(Explain(started.Because), started.Asked);
@@ -65,10 +65,10 @@ internal sealed class GroupLogger(ILogger logger, NodeMetrics metrics, IReadOnly
 
                 return true;
             case RaftFact.TermChanged:
-                LogQuietly(fact);
+                LogAtDebugLevel(fact);
                 return true;
             case RaftFact.ConfigInForce:
-                LogQuietly(fact);
+                LogAtDebugLevel(fact);
                 return true;
             case RaftFact.TransferStarted transfer:
                 _isTransferring = true;
@@ -88,7 +88,7 @@ internal sealed class GroupLogger(ILogger logger, NodeMetrics metrics, IReadOnly
                 logger.Rejected(NameOf(wrong.From), wrong.Kind, CoreText.Of(wrong.Because, FindName));
                 return false;
             default:
-                LogQuietly(fact);
+                LogAtDebugLevel(fact);
                 return false;
         }
     }
@@ -230,7 +230,7 @@ internal sealed class GroupLogger(ILogger logger, NodeMetrics metrics, IReadOnly
     private static string RoleOf(MemberInfo member, ClusterConfig config) =>
         member.IsAnnounced ? "announced" : config.IsLearner(member.Id) ? "learner" : "voter";
 
-    private void LogQuietly(RaftFact fact)
+    private void LogAtDebugLevel(RaftFact fact)
     {
         // Format the text only if it will be logged, because every batch produces such an event.
         if (logger.IsEnabled(LogLevel.Debug))

@@ -40,31 +40,31 @@ internal sealed class StorageLogger(ILogger logger, NodeMetrics metrics)
                 logger.UnknownFile(unknown.Path);
                 break;
             case StorageFact.DamageFound damage:
-                Count(damage.Path);
+                RecordDamage(damage.Path);
                 logger.DamageFound(damage.Path, damage.Because);
                 break;
             case StorageFact.DamageMended repaired:
-                Count(repaired.Path);
+                RecordDamage(repaired.Path);
                 logger.DamageMended(repaired.Path, repaired.Because);
                 break;
             case StorageFact.SegmentDamaged { IsValue: true } damage:
-                Count(damage.Path);
+                RecordDamage(damage.Path);
                 logger.SegmentValueDamaged(damage.Path, damage.Because);
                 break;
             case StorageFact.SegmentDamaged damage:
-                Count(damage.Path);
+                RecordDamage(damage.Path);
                 logger.SegmentIndexDamaged(damage.Path, damage.Because);
                 break;
             case StorageFact.SnapshotNotStored { Cause: var cause }:
-                Count(cause.Path);
+                RecordDamage(cause.Path);
                 logger.SnapshotNotStored(cause.Path, cause.What);
                 break;
             case StorageFact.WalPrefixSkipped { MayBeStale: false } prefix:
-                Count(prefix.Damage.Path);
+                RecordDamage(prefix.Damage.Path);
                 logger.StorageRemarkable(fact);
                 break;
             case StorageFact.PeerAwaited awaited:
-                Count(awaited.Cause.Path);
+                RecordDamage(awaited.Cause.Path);
                 logger.StorageRemarkable(fact);
                 break;
             case StorageFact.SnapshotSkipped skipped:
@@ -90,7 +90,7 @@ internal sealed class StorageLogger(ILogger logger, NodeMetrics metrics)
         }
     }
 
-    private void Count(string path)
+    private void RecordDamage(string path)
     {
         lock (_gate)
         {

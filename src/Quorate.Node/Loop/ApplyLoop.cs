@@ -17,7 +17,7 @@ internal sealed class ApplyLoop : IApplySink, IDisposable
 {
     // Compaction rewrites a chunk of the store's memory once a quarter of it is garbage. To keep up, it must therefore
     // scan four bytes for each byte that clients write.
-    private const int LookedAtPerWritten = 4;
+    private const int ScannedPerWrittenByte = 4;
     private const int LowMemorySpeedup = 8;
     private const int StallElectionsUnlogged = 3;
 
@@ -102,7 +102,7 @@ internal sealed class ApplyLoop : IApplySink, IDisposable
                     return true;
                 }
 
-                var hasWorkToApply = _state.IsStuck ? _isRetryDue : _queue.Count > 0;
+                var hasWorkToApply = _state.IsApplyBlocked ? _isRetryDue : _queue.Count > 0;
                 return hasWorkToApply && !_checkpoints.IsThrottling;
             }
         }
@@ -176,7 +176,7 @@ internal sealed class ApplyLoop : IApplySink, IDisposable
         ApplyWork work;
         lock (_gate)
         {
-            if (_installer is not null || _compacting || _state.IsStuck || _checkpoints.IsThrottling)
+            if (_installer is not null || _compacting || _state.IsApplyBlocked || _checkpoints.IsThrottling)
             {
                 return false;
             }
@@ -217,11 +217,11 @@ internal sealed class ApplyLoop : IApplySink, IDisposable
             return true;
         }
 
-        if (_compacting && _uncompactedBytes * LookedAtPerWritten >= _context.Options.CompactStepBytes)
+        if (_compacting && _uncompactedBytes * ScannedPerWrittenByte >= _context.Options.CompactStepBytes)
         {
             // A continuous stream of entries must not starve compaction.
             var speedup = _state.IsMemoryLow ? LowMemorySpeedup : 1;
-            _uncompactedBytes -= _context.Options.CompactStepBytes / LookedAtPerWritten / speedup;
+            _uncompactedBytes -= _context.Options.CompactStepBytes / ScannedPerWrittenByte / speedup;
             return StepCompaction();
         }
 
@@ -395,7 +395,7 @@ internal sealed class ApplyLoop : IApplySink, IDisposable
         records.RemoveRange(0, applied.Count);
         batch.Range = new EntryRange(next, batch.Range.Last);
         _stalled = batch;
-        _state.IsStuck = true;
+        _state.IsApplyBlocked = true;
         return applied;
     }
 
@@ -437,6 +437,7 @@ internal sealed class ApplyLoop : IApplySink, IDisposable
 
     private void Skip(ApplyBatch batch)
     {
+        // The batch's memory may be reused, but the applied index does not advance, so it is reported as zero.
         _skippedUpTo = batch.Range.Last;
         var number = batch.Number;
         Recycle(batch);
@@ -491,7 +492,7 @@ internal sealed class ApplyLoop : IApplySink, IDisposable
     {
         if (batch == _stalled)
         {
-            (_stalled, _state.IsStuck) = (null, false);
+            (_stalled, _state.IsApplyBlocked) = (null, false);
         }
 
         Interlocked.Add(ref _queuedBytes, -batch.Bytes);

@@ -18,7 +18,7 @@ internal sealed class BackgroundLoop(
     private readonly Lock _gate = new();
     private readonly Queue<(PeerNote Note, Inbox Callback)> _notes = new();
     private GroupBackground[] _groups = [];
-    private RoundRobin? _kinds;
+    private RoundRobin? _tasks;
     private bool _preparing = true;
 
     /// <summary>Called when work has come to an idle loop.</summary>
@@ -43,7 +43,7 @@ internal sealed class BackgroundLoop(
     public void Open(GroupBackground group)
     {
         _groups = [.. _groups, group];
-        _kinds = (_kinds ?? new RoundRobin(StepNote, StepPreparing))
+        _tasks = (_tasks ?? new RoundRobin(StepPeerNote, StepWalPreallocation))
             .With(group.StepRange, group.StepSnapshots, group.StepScrubber, group.StepRepair);
     }
 
@@ -90,7 +90,7 @@ internal sealed class BackgroundLoop(
         var done = 0;
         try
         {
-            while (done < max && files.Missing is null && _kinds?.Step() == true)
+            while (done < max && files.Missing is null && _tasks?.Step() == true)
             {
                 done++;
             }
@@ -98,7 +98,7 @@ internal sealed class BackgroundLoop(
         catch (StorageException)
         {
             // A member whose files are gone stays up, because it may hold the last copy of the data.
-            if (!files.HasLostFiles())
+            if (!files.DetectLostFiles())
             {
                 throw;
             }
@@ -107,7 +107,7 @@ internal sealed class BackgroundLoop(
         return done;
     }
 
-    private bool StepNote()
+    private bool StepPeerNote()
     {
         (PeerNote Note, Inbox Callback) next;
         lock (_gate)
@@ -148,7 +148,7 @@ internal sealed class BackgroundLoop(
         }
     }
 
-    private bool StepPreparing()
+    private bool StepWalPreallocation()
     {
         lock (_gate)
         {

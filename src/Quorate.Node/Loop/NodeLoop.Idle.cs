@@ -61,8 +61,10 @@ internal sealed partial class NodeLoop
             return 0;
         }
 
+        // The tick at which the earliest timer is due must be on time, so only those before it may be late.
         var dueTick = Math.Min(_health.DueTick, _background.DueTick);
-        var dueIn = Math.Min(dueTick - _context.Clock.Now, Math.Min(_core.TicksUntilDue, _own.TicksUntilDue));
+        var dueIn = Math.Min(
+            dueTick - _context.Clock.Now, Math.Min(_core.TicksUntilDue, _internalProposals.TicksUntilDue));
         return (int)Math.Clamp(dueIn - 1, 0, IdleTicksMax);
     }
 }

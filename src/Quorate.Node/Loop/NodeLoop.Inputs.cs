@@ -15,13 +15,13 @@ internal sealed partial class NodeLoop
     {
         while (_turn.Inputs.TryDequeue(out var input))
         {
-            Take(input);
+            HandleInput(input);
         }
     }
 
     // Each case is described in NodeInput. The Range cases end a WAL read for a follower, which later appends to that
     // follower wait for.
-    private void Take(NodeInput input)
+    private void HandleInput(NodeInput input)
     {
         switch (input)
         {
@@ -91,7 +91,7 @@ internal sealed partial class NodeLoop
             case NodeInput.ReportedWentBack:
                 _membership.ReportedWentBack();
                 break;
-            case NodeInput.TransferAsked or NodeInput.ElectionAsked when !_membership.TakesPart:
+            case NodeInput.TransferAsked or NodeInput.ElectionAsked when !_membership.ParticipatesInRaft:
                 _membership.Reject(input);
                 break;
             case NodeInput.TransferAsked asked:
@@ -99,8 +99,7 @@ internal sealed partial class NodeLoop
                 _membership.TransferAsked(asked.Callback, _core.TransferLeadership(target));
                 break;
             case NodeInput.FilesMissing:
-                // Take the member out of service, without marking it as corrupt.
-                _health.Withdraw(false);
+                _health.TakeOutOfService(isCorrupt: false);
                 break;
             case NodeInput.Stopping:
                 OnStopping();
@@ -213,7 +212,7 @@ internal sealed partial class NodeLoop
 
     private void OnStopping()
     {
-        if (_membership.TakesPart)
+        if (_membership.ParticipatesInRaft)
         {
             _health.OnStopping(_turn.Proposals);
         }
@@ -224,6 +223,8 @@ internal sealed partial class NodeLoop
         _context.Facts.ForgetName(down.Peer);
         _health.Preference.OnLinkDown(down.Peer);
         _core.PeerUnreachable(down.Peer);
+
+        // A refused connection means that the leader's process has exited, so the election need not wait for a timeout.
         if (down.Rejected && _core.Leader == down.Peer)
         {
             _core.LeaderGone(_core.Term);

@@ -18,7 +18,7 @@ internal sealed partial class NodeLoop
     private readonly EntryRecords _entries;
     private readonly RequestRouter _requests;
     private readonly Membership _membership;
-    private readonly InternalProposals _own;
+    private readonly InternalProposals _internalProposals;
     private readonly ReadyExecutor _ready;
     private readonly DeferredAppends _deferred;
     private readonly GroupWriter _log;
@@ -39,7 +39,7 @@ internal sealed partial class NodeLoop
         _entries = entries;
         _requests = requests;
         _membership = membership;
-        _own = own;
+        _internalProposals = own;
         _ready = ready;
         _deferred = deferred;
         _log = log;
@@ -97,7 +97,7 @@ internal sealed partial class NodeLoop
             _ready.Execute(_core.TakeReady());
         }
 
-        _context.Inbox.IsCrowded = _requests.AreMany;
+        _context.Inbox.IsCrowded = _requests.HasManyPending;
         _membership.EndTurn();
         _requests.EndTurn();
         _link.FlushTurn();
@@ -138,7 +138,7 @@ internal sealed partial class NodeLoop
             _log.Tick(_core.Commit);
             _background.Tick(wasIdle: IdleTicks > 0 || _turn.IdleTicks > 0);
             _ready.Tick();
-            if (_membership.TakesPart)
+            if (_membership.ParticipatesInRaft)
             {
                 _core.Tick();
             }
@@ -162,13 +162,12 @@ internal sealed partial class NodeLoop
         _ = TryCommitWithoutSpace();
         _requests.Tick();
 
-        // The cluster clock expires the peers' clock reports by ticks, so a pause must not count there either. _own
-        // creates the internal proposals, such as lease expiries.
-        _own.TickClock(linkTicks);
-        _own.AddTo(_turn.Proposals);
+        // The cluster clock expires the peers' clock reports by ticks, so a pause must not count there either.
+        _internalProposals.TickClock(linkTicks);
+        _internalProposals.AddTo(_turn.Proposals);
 
         // A corrupt member no longer participates in Raft, but must still report its health and request its repair.
-        if (_membership.TakesPart || _health.Corruption is not null)
+        if (_membership.ParticipatesInRaft || _health.Corruption is not null)
         {
             _health.Tick(_turn.Proposals);
             ActOnStalls();
@@ -179,13 +178,13 @@ internal sealed partial class NodeLoop
 
     private void ActOnStalls()
     {
-        var stalls = _health.Progress.Current;
+        var stalls = _health.StallDetector.Current;
         foreach (var voter in _core.Config.Config.Voters)
         {
             _core.PeerStalled(voter, stalls.CauseOf(voter) is StallCause.Link or StallCause.Disk);
         }
 
-        if (_health.Progress.MustStepDown)
+        if (_health.StallDetector.MustStepDown)
         {
             _core.StepDown("its entries reach no quorum, although its heartbeats do; check this host's network");
         }
@@ -239,12 +238,12 @@ internal sealed partial class NodeLoop
         {
             _health.OnVitals(vitals);
         }
-        else if (!_membership.TakesPart || !PeerCodec.TryDecode(frame.Body, out var arrived))
+        else if (!_membership.ParticipatesInRaft || !PeerCodec.TryDecode(frame.Body, out var arrived))
         {
             _context.Metrics.FrameDropped();
             if (PeerFrame.KindOf(body) == PeerFrameKind.HeartbeatRequest)
             {
-                _health.Progress.OnHeartbeatIgnored();
+                _health.StallDetector.OnHeartbeatIgnored();
             }
         }
         else if (arrived.Message is Message.AppendRequest && _deferred.MustDefer)
@@ -303,24 +302,25 @@ internal sealed partial class NodeLoop
 
     private void TakeReads()
     {
-        if (!_requests.TryBeginReads(_turn.Reads, out var question))
+        if (!_requests.TryBeginReads(_turn.Reads, out var readId))
         {
             return;
         }
 
         if (TryCommitWithoutSpace())
         {
-            _requests.OnReadIndex(new ReadAnswer(question, _core.Commit, Refused: null));
+            _requests.OnReadIndex(new ReadAnswer(readId, _core.Commit, Refused: null));
         }
         else
         {
-            _core.ReadIndex(question);
+            _core.ReadIndex(readId);
         }
     }
 
     // After a restart on a full disk, a sole voter cannot elect itself, because an election needs two disk writes. It
     // commits its existing log without an election, so that it can still serve reads.
-    private bool TryCommitWithoutSpace() => _log.NoSpace && _membership.TakesPart && _core.TryCommitAsSoleVoter();
+    private bool TryCommitWithoutSpace() =>
+        _log.NoSpace && _membership.ParticipatesInRaft && _core.TryCommitAsSoleVoter();
 
     private void ProposeConfigs()
     {

@@ -43,7 +43,7 @@ internal sealed class RequestRouter
     }
 
     /// <summary>Whether more than two proposals and reads are pending, which suggests several active clients.</summary>
-    public bool AreMany => _waiters.Proposals.Count + _waiters.Reads.Count > Few;
+    public bool HasManyPending => _waiters.Proposals.Count + _waiters.Reads.Count > Few;
 
     /// <summary>Whether no request is pending.</summary>
     public bool IsIdle => _waiters.Proposals.Count + _waiters.Reads.Count == 0;
@@ -122,16 +122,16 @@ internal sealed class RequestRouter
     }
 
     /// <summary>Batches the queued reads into one read index request.</summary>
-    public bool TryBeginReads(Queue<ReadRequest> asked, out ReadId question)
+    public bool TryBeginReads(Queue<ReadRequest> asked, out ReadId readId)
     {
-        question = default;
+        readId = default;
         if (asked.Count == 0)
         {
             return false;
         }
 
         var rejection = _membership.ReadRejection;
-        if (rejection is null && _waiters.Reads.TryBegin(asked, out question))
+        if (rejection is null && _waiters.Reads.TryBegin(asked, out readId))
         {
             return true;
         }
@@ -158,7 +158,7 @@ internal sealed class RequestRouter
     {
         if (_membership.HasLeft)
         {
-            GiveUp(RefusalReason.Removed);
+            FailPendingRequests(RefusalReason.Removed);
         }
     }
 
@@ -240,6 +240,7 @@ internal sealed class RequestRouter
             return RefusalReason.FeatureLevel;
         }
 
+        // A proposal whose deadline has passed has waited too long in the queue.
         return proposal.DeadlineTick <= _context.Clock.Now ? RefusalReason.Overloaded : null;
     }
 
@@ -271,7 +272,7 @@ internal sealed class RequestRouter
     {
         foreach (var read in reads)
         {
-            _context.Completions.Add(read.Waiter, new ReadOutcome(false, why, LogIndex.Zero));
+            _context.Completions.Add(read.Waiter, new ReadOutcome(Confirmed: false, why, LogIndex.Zero));
         }
     }
 
@@ -288,12 +289,12 @@ internal sealed class RequestRouter
         _noSpaceSince ??= _context.Clock.Now;
         if (_context.Clock.Now - _noSpaceSince >= _context.Options.ElectionTicks)
         {
-            GiveUp(RefusalReason.NoSpace);
+            FailPendingRequests(RefusalReason.NoSpace);
         }
     }
 
     // Fails the proposals and reads that wait for entries to be applied, when this member cannot apply any more.
-    private void GiveUp(RefusalReason why)
+    private void FailPendingRequests(RefusalReason why)
     {
         _waiters.Proposals.GiveUp(_context.Completions);
         _waiters.Reads.RejectUnapplied(why, _context.Completions);

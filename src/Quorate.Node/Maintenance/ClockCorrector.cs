@@ -9,10 +9,10 @@ namespace Quorate.Node;
 /// <param name="settleTicks">How long the peers' clock reports can be stale, and the time between proposals.</param>
 internal sealed class ClockCorrector(int settleTicks) : IProposalWaiter
 {
-    // _steady is the period from the clock's last jump until now.
-    // _passed is the period of normal running that ended with the clock's last backward jump.
-    private (long FromMs, long ToMs) _steady;
-    private (long FromMs, long ToMs) _passed;
+    // _sinceJump is the period from the clock's last jump until now.
+    // _beforeSetBack is the period of normal running that ended with the clock's last backward jump.
+    private (long FromMs, long ToMs) _sinceJump;
+    private (long FromMs, long ToMs) _beforeSetBack;
     private int _dueTicks;
 
     /// <summary>Whether it is counting the ticks until a correction.</summary>
@@ -25,25 +25,23 @@ internal sealed class ClockCorrector(int settleTicks) : IProposalWaiter
     /// <param name="isSoleVoter">Whether this is the only voter, so that no peer's clock affects the time.</param>
     public CorrectClockCommand? Next(StoreRoot state, long nowMs, bool mayPropose, bool isSoleVoter)
     {
-        // _steady is the span that the clock has covered since its last jump. _passed is the span that it had covered
-        // when it was last set back.
-        var stepMs = nowMs - _steady.ToMs;
+        var stepMs = nowMs - _sinceJump.ToMs;
         if (stepMs < -ClockTable.ToleranceMs)
         {
-            _passed = _steady;
+            _beforeSetBack = _sinceJump;
         }
 
         if (Math.Abs(stepMs) > ClockTable.ToleranceMs)
         {
-            _steady.FromMs = nowMs;
+            _sinceJump.FromMs = nowMs;
         }
 
-        _steady.ToMs = nowMs;
+        _sinceJump.ToMs = nowMs;
 
         // A gap between revision timestamps can mean that the clock jumped forward, or that the store was idle. If the
         // clock was set back to a time that it had already passed without jumping, a gap at that time was only
         // idleness, and must not be corrected.
-        var isRepeating = nowMs >= _passed.FromMs && nowMs <= _passed.ToMs;
+        var isRepeating = nowMs >= _beforeSetBack.FromMs && nowMs <= _beforeSetBack.ToMs;
         if (!mayPropose || isRepeating || !state.Tables.Clock.HasReturned(state.LastStampMs, nowMs))
         {
             _dueTicks = 0;

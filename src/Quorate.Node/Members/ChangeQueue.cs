@@ -42,7 +42,7 @@ internal sealed class ChangeQueue
     }
 
     /// <summary>Whether this node is adding a member, in which case it must not join another cluster itself.</summary>
-    public bool IsInviting => _waiting.Exists(pending => pending.Token != 0 || pending.Found is not null);
+    public bool IsInviting => _waiting.Exists(pending => pending.ProbeId != 0 || pending.Found is not null);
 
     public bool IsEmpty => _waiting.Count == 0;
 
@@ -60,7 +60,7 @@ internal sealed class ChangeQueue
         ticket.Proposal = _proposals.Add(ticket, deadlineTick + _context.Options.ElectionTicks);
         _tickets.RemoveAll(other => other.IsCompleted);
         _tickets.Add(ticket);
-        Take(new PendingChange(ticket.Proposal, Self, change, force, deadlineTick) { Ticket = ticket });
+        EnqueueOrReject(new PendingChange(ticket.Proposal, Self, change, force, deadlineTick) { Ticket = ticket });
     }
 
     /// <summary>Queues a change that a peer forwarded. Duplicates are already filtered out.</summary>
@@ -70,7 +70,7 @@ internal sealed class ChangeQueue
         // its own deadline.
         var ticks = _context.Options.Ticks(TimeSpan.FromMilliseconds(request.TimeoutMs));
         var deadline = Now + ticks - Math.Min(ticks / 4, _context.Options.ElectionTicks);
-        Take(new PendingChange(request.Proposal, from, request.Change, request.Force, deadline));
+        EnqueueOrReject(new PendingChange(request.Proposal, from, request.Change, request.Force, deadline));
     }
 
     /// <summary>Handles the leader's response to a forwarded change.</summary>
@@ -82,6 +82,8 @@ internal sealed class ChangeQueue
         }
 
         ticket.Member = answer.Member;
+
+        // A change that the leader has appended (Taken) needs no case. It completes when its entry is applied.
         switch (answer.Verdict)
         {
             case ChangeVerdict.NothingToDo:
@@ -114,12 +116,12 @@ internal sealed class ChangeQueue
     /// <summary>Handles the result of an address probe. Returns false if this queue did not start it.</summary>
     public bool InquiryEnded(ulong token, in InquiryResult result)
     {
-        if (_waiting.Find(pending => pending.Token == token) is not { } pending)
+        if (_waiting.Find(pending => pending.ProbeId == token) is not { } pending)
         {
             return false;
         }
 
-        pending.Token = 0;
+        pending.ProbeId = 0;
         if (result.Found is { } found)
         {
             pending.Found = found;
@@ -197,8 +199,10 @@ internal sealed class ChangeQueue
                 const string Why = "only a learner can be promoted, and a voter cannot be demoted";
                 Reject(pending, ChangeRefusal.NotALearner, Why);
                 break;
+
+            // The change stays queued, and is proposed again until its deadline.
             case { } temporary:
-                pending.Waits = Explain(temporary);
+                pending.WaitReason = Explain(temporary);
                 break;
         }
 
@@ -233,7 +237,7 @@ internal sealed class ChangeQueue
         _ => (ChangeRefusal.NotReady, "the leader was just elected or is transferring leadership; try again"),
     };
 
-    private void Take(PendingChange pending)
+    private void EnqueueOrReject(PendingChange pending)
     {
         _waiting.Add(pending);
         if (pending.Change.FindFault() is { } fault)
@@ -257,7 +261,7 @@ internal sealed class ChangeQueue
     }
 
     // Advances one change, and returns the configuration to propose, if any. Asker is the member whose caller requested
-    // it, and only that member forwards it. Waits holds the latest reason for a delay, to report at the deadline.
+    // it, and only that member forwards it.
     private ClusterConfig? StepOne(PendingChange pending)
     {
         if (pending.Ticket is { IsCompleted: true })
@@ -266,13 +270,13 @@ internal sealed class ChangeQueue
         }
         else if (Now >= pending.DeadlineTick)
         {
-            Reject(pending, pending.Waits.Why, pending.Waits.Words);
+            Reject(pending, pending.WaitReason.Why, pending.WaitReason.Words);
         }
         else if (_core.Leader == Self)
         {
-            return Lead(pending);
+            return PlanAsLeader(pending);
         }
-        else if (pending.Asker != Self)
+        else if (pending.Requester != Self)
         {
             Reject(pending, ChangeRefusal.NoLeader, $"\"{_context.Identity.Name}\" is no longer the leader");
         }
@@ -297,7 +301,7 @@ internal sealed class ChangeQueue
         }
         else if (_core.Leader == NodeId.None)
         {
-            pending.Waits = (ChangeRefusal.NoLeader, _core.Config.Config.Voters.IsEmpty
+            pending.WaitReason = (ChangeRefusal.NoLeader, _core.Config.Config.Voters.IsEmpty
                 ? "this node is joining a cluster and has not heard from the leader yet"
                 : "no leader; an election may be in progress");
             if (pending.Change is MemberChange.Update moved)
@@ -319,10 +323,10 @@ internal sealed class ChangeQueue
 
     // Whether this is the oldest queued change from a local caller. Only that one may be forwarded, because the leader
     // drops changes that arrive out of order. If a full send buffer delays it, the later changes wait too.
-    private bool IsFirstToForward(PendingChange pending) => _waiting.Find(other => other.Asker == Self) == pending;
+    private bool IsFirstToForward(PendingChange pending) => _waiting.Find(other => other.Requester == Self) == pending;
 
     // Advances a change on the leader. Returns the configuration to propose, or null if the change waits or has ended.
-    private ClusterConfig? Lead(PendingChange pending)
+    private ClusterConfig? PlanAsLeader(PendingChange pending)
     {
         var awaitsProbe = pending.Found is null && ProbeIfNeeded(pending);
         if (awaitsProbe)
@@ -334,7 +338,7 @@ internal sealed class ChangeQueue
         // "nothing to do" would then be wrong.
         if (_core.IsChanging)
         {
-            pending.Waits = Explain(ConfigRefusal.ChangeUnderWay);
+            pending.WaitReason = Explain(ConfigRefusal.ChangeUnderWay);
             return null;
         }
 
@@ -345,7 +349,7 @@ internal sealed class ChangeQueue
         };
         if (pending.NewId == NodeId.None)
         {
-            pending.NewId = DrawId();
+            pending.NewId = PickUnusedId();
         }
 
         var plan = changer.Plan(pending.Change, pending.Found, pending.NewId);
@@ -354,7 +358,7 @@ internal sealed class ChangeQueue
         {
             Reject(pending, rejected, plan.Words);
         }
-        else if (plan.Target is null && IsLeadConfirmed(pending))
+        else if (plan.Target is null && PollLeadConfirmation(pending))
         {
             Conclude(pending, ChangeVerdict.NothingToDo, EntryId.Zero);
         }
@@ -380,16 +384,16 @@ internal sealed class ChangeQueue
                 return false;
             }
 
-            pending.Waits =
+            pending.WaitReason =
                 (ChangeRefusal.Unreachable, $"timed out waiting for a response from {string.Join(',', pending.Urls)}");
         }
 
-        var isProbing = pending.Token != 0;
+        var isProbing = pending.ProbeId != 0;
         if (!isProbing)
         {
-            pending.Token = NextToken();
+            pending.ProbeId = NextToken();
             pending.AskedAt = Now;
-            _hub.Inquire(pending.Urls[pending.UrlAt], pending.Token);
+            _hub.Inquire(pending.Urls[pending.UrlAt], pending.ProbeId);
         }
 
         return true;
@@ -397,12 +401,13 @@ internal sealed class ChangeQueue
 
     // Before the leader reports a change as a no-op, a quorum must confirm that it still led after the request arrived,
     // as for a linearizable read. Otherwise a deposed leader could respond from a stale configuration.
-    private bool IsLeadConfirmed(PendingChange pending)
+    private bool PollLeadConfirmation(PendingChange pending)
     {
         if (!pending.IsLeadConfirmed && Now >= pending.ConfirmAgainAt)
         {
             pending.ConfirmAgainAt = Now + _context.Options.ElectionTicks;
-            pending.Waits = (ChangeRefusal.NoLeader, "the leader cannot reach a majority of the voters; try again");
+            pending.WaitReason =
+                (ChangeRefusal.NoLeader, "the leader cannot reach a majority of the voters; try again");
             _context.Inbox.TryPost(new ReadRequest(
                 pending.DeadlineTick, new LeadWaiter(_context.Inbox, pending.Proposal)));
         }
@@ -410,13 +415,14 @@ internal sealed class ChangeQueue
         return pending.IsLeadConfirmed;
     }
 
+    // Dequeues a change that was appended (Taken) or is a no-op. A change without a ticket was forwarded by a peer.
     private void Conclude(PendingChange pending, ChangeVerdict verdict, EntryId entry)
     {
         _waiting.Remove(pending);
         if (pending.Ticket is not { } ticket)
         {
             _link.SendChangeAnswer(
-                pending.Asker, new ChangeAnswer(pending.Proposal, verdict, null, pending.Member, ""));
+                pending.Requester, new ChangeAnswer(pending.Proposal, verdict, null, pending.Member, ""));
             return;
         }
 
@@ -441,7 +447,7 @@ internal sealed class ChangeQueue
         else
         {
             _link.SendChangeAnswer(
-                pending.Asker,
+                pending.Requester,
                 new ChangeAnswer(pending.Proposal, ChangeVerdict.Refused, why, NodeId.None, words));
         }
     }
@@ -471,7 +477,7 @@ internal sealed class ChangeQueue
     }
 
     // Picks a random member id that no current or removed member has.
-    private NodeId DrawId()
+    private NodeId PickUnusedId()
     {
         var roster = Roster.Of(_core.Config.Config);
         while (true)

@@ -74,14 +74,14 @@ internal sealed class MemberChanger(UInt128 cluster, ClusterConfig config)
         }
 
         var wanted = name.Length > 0 ? name : found.Name;
-        if (FindNamesake(wanted, announced.Replaces) is { } other)
+        if (FindByName(wanted, announced.Replaces) is { } other)
         {
             return Reject(
                 ChangeRefusal.NameTaken, $"{found} has the same name as {other}; start it with a different --name");
         }
 
         var known = announced with { Name = wanted, Directory = found.DirectoryId, IsAnnounced = false };
-        return Take(_roster.With(known), known.Id, config.Voters, [.. config.Learners, known.Id]);
+        return Accept(_roster.With(known), known.Id, config.Voters, [.. config.Learners, known.Id]);
     }
 
     /// <summary>
@@ -134,7 +134,7 @@ internal sealed class MemberChanger(UInt128 cluster, ClusterConfig config)
         if (FindKnown(found) is { } known && !(known.Id == replaces && found.State == NodeState.FirstStart))
         {
             return replaces == NodeId.None || known.Replaces == replaces
-                ? PlanAgain(known, name, urls)
+                ? PlanRepeatedAdd(known, name, urls)
                 : Reject(
                     ChangeRefusal.UrlTaken,
                     $"the node at that address is already member {known} and cannot replace another member; use an "
@@ -142,11 +142,11 @@ internal sealed class MemberChanger(UInt128 cluster, ClusterConfig config)
         }
 
         if (replaces != NodeId.None
-            && _roster.Members.FirstOrDefault(member => member.Replaces == replaces) is { } heir)
+            && _roster.Members.FirstOrDefault(member => member.Replaces == replaces) is { } replacement)
         {
             return Reject(
                 ChangeRefusal.ChangeUnderWay,
-                $"{heir} is already replacing that member; wait for it to finish, or remove it first");
+                $"{replacement} is already replacing that member; wait for it to finish, or remove it first");
         }
 
         if (ValidateNewcomer(found) is { } rejection)
@@ -159,13 +159,13 @@ internal sealed class MemberChanger(UInt128 cluster, ClusterConfig config)
             // This address belongs to a member that was added but has not started yet. The responding node becomes that
             // member. If the request also names it as the member to replace, ignore that: a member cannot replace
             // itself.
-            var heirOf = announced.Id == replaces ? NodeId.None : replaces;
-            var asked = announced with { StaysLearner = staysLearner, Replaces = heirOf };
+            var replacedId = announced.Id == replaces ? NodeId.None : replaces;
+            var asked = announced with { StaysLearner = staysLearner, Replaces = replacedId };
             return PlanContact(asked, found, name);
         }
 
         var wanted = name.Length > 0 ? name : found.Name;
-        if (FindNamesake(wanted, replaces) is { } namesake)
+        if (FindByName(wanted, replaces) is { } namesake)
         {
             return Reject(
                 ChangeRefusal.NameTaken,
@@ -174,7 +174,7 @@ internal sealed class MemberChanger(UInt128 cluster, ClusterConfig config)
                 + $"`{ReplaceCommand(wanted, urls)}`; otherwise give the new node a different name");
         }
 
-        if (FindAt(urls, replaces) is { } owner)
+        if (FindByUrl(urls, replaces) is { } owner)
         {
             return Reject(
                 ChangeRefusal.UrlTaken,
@@ -189,12 +189,12 @@ internal sealed class MemberChanger(UInt128 cluster, ClusterConfig config)
             StaysLearner = staysLearner,
             Replaces = replaces,
         };
-        return Take(_roster.With(added), newId, config.Voters, [.. config.Learners, newId]);
+        return Accept(_roster.With(added), newId, config.Voters, [.. config.Learners, newId]);
     }
 
     // Finds another member with this name. The member being replaced is ignored, so that a node that lost its disk can
     // rejoin under its old name and address.
-    private MemberInfo? FindNamesake(string name, NodeId replaced) => name.Length == 0
+    private MemberInfo? FindByName(string name, NodeId replaced) => name.Length == 0
         ? null
         : _roster.Members.FirstOrDefault(member => member.Name == name && member.Id != replaced);
 
@@ -203,7 +203,7 @@ internal sealed class MemberChanger(UInt128 cluster, ClusterConfig config)
     private MemberInfo? FindKnown(PeerHello found) =>
         _roster.Members.FirstOrDefault(member => IsThatMember(found, member));
 
-    private ChangePlan PlanAgain(MemberInfo known, string name, IReadOnlyList<string> urls)
+    private ChangePlan PlanRepeatedAdd(MemberInfo known, string name, IReadOnlyList<string> urls)
     {
         if (name.Length > 0 && name != known.Name)
         {
@@ -224,9 +224,9 @@ internal sealed class MemberChanger(UInt128 cluster, ClusterConfig config)
         }
 
         var moved = _roster.With(member with { PeerUrls = urls });
-        if (FindAt(urls, member.Id) is not { } other)
+        if (FindByUrl(urls, member.Id) is not { } other)
         {
-            return Take(moved, member.Id);
+            return Accept(moved, member.Id);
         }
 
         // A member may take over another member's address only if the request has a single URL. With several URLs, the
@@ -239,9 +239,10 @@ internal sealed class MemberChanger(UInt128 cluster, ClusterConfig config)
             return UrlTaken(other);
         }
 
-        return Take(moved.With(other with { PeerUrls = otherUrls }), member.Id);
+        return Accept(moved.With(other with { PeerUrls = otherUrls }), member.Id);
     }
 
+    // Returns the rejection for a node that cannot be added, or null if it can.
     private ChangePlan? ValidateNewcomer(PeerHello found) => found switch
     {
         _ when found.FeatureLevel < LevelInForce => Reject(
@@ -278,7 +279,7 @@ internal sealed class MemberChanger(UInt128 cluster, ClusterConfig config)
             IsAnnounced = true,
             StaysLearner = announce.StaysLearner,
         };
-        return Take(_roster.With(announced), newId);
+        return Accept(_roster.With(announced), newId);
     }
 
     // Plans a change of peer URLs. `found` is the node that responded there, or null if they were not probed. If it is
@@ -312,6 +313,7 @@ internal sealed class MemberChanger(UInt128 cluster, ClusterConfig config)
         return ClientUrl is null ? command : $"{command} --endpoints {TypedCommand.Word(ClientUrl)}";
     }
 
+    // The directory id identifies a member. Until it is recorded, the cluster id and member id do.
     private bool IsThatMember(PeerHello found, MemberInfo member) => member.Directory == UInt128.Zero
         ? found.ClusterId == cluster && found.Member == member.Id
         : found.DirectoryId == member.Directory;
@@ -329,28 +331,30 @@ internal sealed class MemberChanger(UInt128 cluster, ClusterConfig config)
         }
 
         var roster = _roster.With(member with { StaysLearner = false, Replaces = NodeId.None });
+
+        // If the learner replaces a member, the same change removes that member.
         var leaving = _roster.Find(member.Replaces);
         NodeId[] voters = [.. config.Voters, member.Id];
         return leaving is null
-            ? Take(roster, member.Id, voters, Except(config.Learners, member.Id))
-            : Take(
+            ? Accept(roster, member.Id, voters, Except(config.Learners, member.Id))
+            : Accept(
                 roster.Without(leaving.Id), member.Id, Except(voters, leaving.Id),
                 Except(config.Learners, member.Id, leaving.Id));
     }
 
     private ChangePlan PlanRemove(MemberInfo member) => config.Voters is [var only] && only == member.Id
         ? Reject(ChangeRefusal.LastVoter, $"cannot remove {member}, the last voter; shut the cluster down instead")
-        : Take(
+        : Accept(
             _roster.Without(member.Id),
             member.Id,
             Except(config.Voters, member.Id),
             Except(config.Learners, member.Id));
 
-    private ChangePlan? ValidateUrls(IReadOnlyList<string> urls, NodeId but) =>
-        FindAt(urls, but) is { } other ? UrlTaken(other) : null;
+    private ChangePlan? ValidateUrls(IReadOnlyList<string> urls, NodeId except) =>
+        FindByUrl(urls, except) is { } other ? UrlTaken(other) : null;
 
-    private MemberInfo? FindAt(IReadOnlyList<string> urls, NodeId but) =>
-        _roster.Members.FirstOrDefault(member => member.Id != but && SharesUrl(member, urls));
+    private MemberInfo? FindByUrl(IReadOnlyList<string> urls, NodeId except) =>
+        _roster.Members.FirstOrDefault(member => member.Id != except && SharesUrl(member, urls));
 
     private static ChangePlan UrlTaken(MemberInfo other) =>
         Reject(ChangeRefusal.UrlTaken, $"the peer URL is already used by {other}");
@@ -378,9 +382,9 @@ internal sealed class MemberChanger(UInt128 cluster, ClusterConfig config)
         return [.. kept];
     }
 
-    private ChangePlan Take(Roster roster, NodeId member) => Take(roster, member, config.Voters, config.Learners);
+    private ChangePlan Accept(Roster roster, NodeId member) => Accept(roster, member, config.Voters, config.Learners);
 
-    private ChangePlan Take(
+    private ChangePlan Accept(
         Roster roster, NodeId member, ReadOnlySpan<NodeId> voters, ReadOnlySpan<NodeId> learners) =>
         roster.Members.Count > Math.Max(MembersMax, _roster.Members.Count)
             ? Reject(ChangeRefusal.TooMany, $"a cluster can have at most {MembersMax} members")

@@ -23,16 +23,16 @@ internal sealed class MemberReconciler
     private readonly PeerNotes _notes;
     private readonly MembershipState _membership;
     private readonly bool _wasMember;
-    private readonly List<(ulong Token, NodeId Member, string Url)> _contacts = [];
+    private readonly List<(ulong Token, NodeId Member, string Url)> _probes = [];
     private readonly Queue<(NodeId Member, string Url, PeerHello Found)> _responses = new();
     private readonly List<(NodeId Member, string Words)> _rejectedContacts = [];
-    private readonly Queue<ClusterConfig> _wanted = new();
+    private readonly Queue<ClusterConfig> _plannedConfigs = new();
     private bool _mayProbe;
     private bool _isTlsMismatchLogged;
     private long _nextRoundTick;
     private long _nextContact;
     private int _contactRound;
-    private long _nextMove;
+    private long _nextAddressUpdateTick;
 
     /// <param name="context">The group's shared context.</param>
     /// <param name="core">A read-only view of the Raft core.</param>
@@ -82,7 +82,7 @@ internal sealed class MemberReconciler
             PlanRound();
         }
 
-        if (_wanted.TryDequeue(out var wanted))
+        if (_plannedConfigs.TryDequeue(out var wanted))
         {
             return new ConfigProposal(ProposalId.None, wanted, Force: false);
         }
@@ -101,7 +101,7 @@ internal sealed class MemberReconciler
     {
         if (outcome.Refused is null)
         {
-            _wanted.Clear();
+            _plannedConfigs.Clear();
             _mayProbe = false;
         }
     }
@@ -109,14 +109,14 @@ internal sealed class MemberReconciler
     /// <summary>Handles the result of an address probe.</summary>
     public void InquiryEnded(ulong token, in InquiryResult result)
     {
-        var at = _contacts.FindIndex(contact => contact.Token == token);
+        var at = _probes.FindIndex(contact => contact.Token == token);
         if (at < 0)
         {
             return;
         }
 
-        var (_, id, url) = _contacts[at];
-        _contacts.RemoveAt(at);
+        var (_, id, url) = _probes[at];
+        _probes.RemoveAt(at);
         if (result.Found is { } found)
         {
             _responses.Enqueue((id, url, found));
@@ -124,13 +124,13 @@ internal sealed class MemberReconciler
     }
 
     /// <inheritdoc/>
-    public override string ToString() => $"{_contacts.Count} announced members asked, next beat at {_nextRoundTick}";
+    public override string ToString() => $"{_probes.Count} announced members asked, next beat at {_nextRoundTick}";
 
     private void PlanRound()
     {
         _nextRoundTick = Now + _context.Options.HeartbeatTicks;
-        AskForOwnAddress();
-        _wanted.Clear();
+        UpdateOwnAddressIfMoved();
+        _plannedConfigs.Clear();
         _mayProbe = Leads && !_core.IsChanging && _core.TransferTarget == NodeId.None;
         if (_mayProbe)
         {
@@ -146,7 +146,7 @@ internal sealed class MemberReconciler
             if (member is { IsAnnounced: false, StaysLearner: false } && _core.Config.Config.IsLearner(member.Id)
                 && Changer.Plan(new MemberChange.Promote(member.Id), found: null, NodeId.None).Target is { } target)
             {
-                _wanted.Enqueue(target);
+                _plannedConfigs.Enqueue(target);
             }
         }
     }
@@ -156,7 +156,7 @@ internal sealed class MemberReconciler
         if (_membership.Roster.Members.Any(static member => !member.IsAnnounced && member.Directory == UInt128.Zero)
             && Changer.PlanDirectories(DirectoryOf) is { } target)
         {
-            _wanted.Enqueue(target);
+            _plannedConfigs.Enqueue(target);
         }
     }
 
@@ -174,11 +174,11 @@ internal sealed class MemberReconciler
         _contactRound++;
         foreach (var member in _membership.Roster.Members)
         {
-            if (member.IsAnnounced && !_contacts.Exists(contact => contact.Member == member.Id))
+            if (member.IsAnnounced && !_probes.Exists(contact => contact.Member == member.Id))
             {
                 var token = _queue.NextToken();
                 var url = member.PeerUrls[_contactRound % member.PeerUrls.Count];
-                _contacts.Add((token, member.Id, url));
+                _probes.Add((token, member.Id, url));
                 _hub.Inquire(url, token);
             }
         }
@@ -194,6 +194,8 @@ internal sealed class MemberReconciler
         }
 
         var plan = Changer.PlanContact(announced, found);
+
+        // The node cannot be added. It is probed repeatedly, so log each reason only once.
         if (plan.Target is null && !_rejectedContacts.Contains((id, plan.Words)))
         {
             _rejectedContacts.Add((id, plan.Words));
@@ -205,11 +207,11 @@ internal sealed class MemberReconciler
 
     // Asks the cluster to record this member's address if it restarted at a new one. The member must ask for this
     // itself, because the others cannot dial it, but it can still dial them.
-    private void AskForOwnAddress()
+    private void UpdateOwnAddressIfMoved()
     {
         var urls = _context.Options.AdvertisePeerUrls;
-        if (!_wasMember || urls.Count == 0 || _context.Options.AdvertisedIsAssumed
-            || _core.Leader == NodeId.None || _membership.Roster.Find(_context.Self) is not { } self)
+        var mayHaveMoved = _wasMember && urls.Count > 0 && !_context.Options.AdvertisedIsAssumed;
+        if (!mayHaveMoved || _core.Leader == NodeId.None || _membership.Roster.Find(_context.Self) is not { } self)
         {
             return;
         }
@@ -220,7 +222,7 @@ internal sealed class MemberReconciler
             // The recorded address is correct. An operator may record a new one before moving this member, and this
             // member would automatically change it back. Restart the delay before that automatic change, so that the
             // operator has time to stop the member.
-            _nextMove = later;
+            _nextAddressUpdateTick = later;
         }
         else if (MemberRules.DropsTls(self.PeerUrls, urls))
         {
@@ -232,9 +234,9 @@ internal sealed class MemberReconciler
                 _context.Facts.RecordedWithTls(self.PeerUrls, urls);
             }
         }
-        else if (Now >= _nextMove)
+        else if (Now >= _nextAddressUpdateTick)
         {
-            _nextMove = later;
+            _nextAddressUpdateTick = later;
             _queue.Ask(new MemberChange.Update(self.Id, urls), force: false, later, new MoveWaiter(_context.Facts));
         }
     }

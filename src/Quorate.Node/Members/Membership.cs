@@ -27,11 +27,11 @@ internal sealed class Membership
     private ConfigEntry? _followedCommitted;
     private bool _isReportedRemoved;
     private bool _isRemoved;
-    private bool _isSilent;
-    private bool _hasApplied;
-    private bool _wentBack;
+    private bool _isRemovedAndDisconnected;
+    private bool _hasReplayedLog;
+    private bool _hasLostWrites;
     private bool _isCorrupt;
-    private bool _isWithdrawn;
+    private bool _isOutOfService;
 
     public Membership(
         GroupContext context, CoreView core, MembershipState membership, StatusPublisher status,
@@ -59,28 +59,28 @@ internal sealed class Membership
     /// Whether this node participates in Raft. During bootstrap it first waits for the other members.
     /// </summary>
     /// <remarks>A node that is corrupt, or has lost its files or acknowledged entries, does not participate.</remarks>
-    public bool TakesPart => _bootstrap.IsOver && !_wentBack && !_isWithdrawn;
+    public bool ParticipatesInRaft => _bootstrap.IsOver && !_hasLostWrites && !_isOutOfService;
 
     /// <summary>The reason to reject proposals, or null if they are accepted.</summary>
     public RefusalReason? ProposalRejection =>
-        !TakesPart ? RefusalReason.NoLeader
+        !ParticipatesInRaft ? RefusalReason.NoLeader
         : _identityChange.IsUnderWay ? RefusalReason.Joining
-        : _isSilent ? RefusalReason.Removed
+        : _isRemovedAndDisconnected ? RefusalReason.Removed
         : null;
 
     /// <summary>The reason to reject reads, or null if they are accepted.</summary>
     public RefusalReason? ReadRejection =>
-        _isSilent ? RefusalReason.Removed
-        : !TakesPart ? RefusalReason.NoLeader
+        _isRemovedAndDisconnected ? RefusalReason.Removed
+        : !ParticipatesInRaft ? RefusalReason.NoLeader
         : null;
 
     /// <summary>Whether this node was removed and has applied all entries up to its final commit index.</summary>
-    public bool HasLeft => _isSilent && _core.AppliedIndex >= _core.Commit;
+    public bool HasLeft => _isRemovedAndDisconnected && _core.AppliedIndex >= _core.Commit;
 
     /// <summary>Whether this node participates in Raft and no membership change is pending.</summary>
     public bool IsIdle => ProposalRejection is null && _queue.IsEmpty && !_core.IsChanging;
 
-    private string WithdrawnMessage => _isCorrupt ? CorruptMessage : MissingMessage;
+    private string OutOfServiceMessage => _isCorrupt ? CorruptMessage : MissingMessage;
 
     // Whether the node has no data, still has its initial configuration, and is not adding a member.
     private bool IsEmpty => _core.Config.Index <= LogIndex.Zero.Next && !_queue.IsInviting && !_membership.HoldsData;
@@ -104,9 +104,9 @@ internal sealed class Membership
         {
             _context.Completions.Add(asked.Waiter, ChangeOutcome.NotDone(ChangeRefusal.Busy, LeavingWords));
         }
-        else if (_wentBack || _isWithdrawn)
+        else if (_hasLostWrites || _isOutOfService)
         {
-            var words = _wentBack ? WentBackMessage : WithdrawnMessage;
+            var words = _hasLostWrites ? WentBackMessage : OutOfServiceMessage;
             _context.Completions.Add(asked.Waiter, ChangeOutcome.NotDone(ChangeRefusal.NoLeader, words));
         }
         else
@@ -142,7 +142,7 @@ internal sealed class Membership
     }
 
     /// <summary>Accepts an invitation to join another cluster, if this node has no data.</summary>
-    public void Invited(Invitation invitation) => Leave(hasLeft =>
+    public void Invited(Invitation invitation) => LeaveIfEmpty(hasLeft =>
     {
         if (hasLeft)
         {
@@ -155,7 +155,8 @@ internal sealed class Membership
     /// Handles the host's request to leave the cluster and take a new identity. The callback gets true if the node has
     /// left.
     /// </summary>
-    public void LeaveAsked(Action<bool> callback) => Leave(hasLeft => _context.Completions.Add(callback, hasLeft));
+    public void LeaveAsked(Action<bool> callback) =>
+        LeaveIfEmpty(hasLeft => _context.Completions.Add(callback, hasLeft));
 
     /// <summary>
     /// Tracks a requested leadership transfer. <paramref name="rejected"/> is the reason why the Raft core rejected it,
@@ -182,12 +183,12 @@ internal sealed class Membership
     /// </summary>
     public void ReportedWentBack()
     {
-        if (_wentBack)
+        if (_hasLostWrites)
         {
             return;
         }
 
-        _wentBack = true;
+        _hasLostWrites = true;
         _context.Facts.WentBack(_context.Identity.Name, _context.Options);
         _queue.RejectAll(ChangeRefusal.NoLeader, WentBackMessage);
         PublishStatus();
@@ -198,11 +199,11 @@ internal sealed class Membership
     /// Stops participating in Raft because this member's state is corrupt or its files are gone. To its peers it then
     /// appears to be down.
     /// </summary>
-    public void Withdraw(bool isCorrupt)
+    public void TakeOutOfService(bool isCorrupt)
     {
-        _isWithdrawn = true;
+        _isOutOfService = true;
         _isCorrupt = _isCorrupt || isCorrupt;
-        _queue.RejectAll(ChangeRefusal.NoLeader, WithdrawnMessage);
+        _queue.RejectAll(ChangeRefusal.NoLeader, OutOfServiceMessage);
         _transfers.Stop();
     }
 
@@ -211,13 +212,14 @@ internal sealed class Membership
     /// before the next call.
     /// </summary>
     public ConfigProposal? NextProposal() =>
-        _wentBack || _isWithdrawn ? null : _reconciler.NextProposal() ?? _queue.NextProposal();
+        _hasLostWrites || _isOutOfService ? null : _reconciler.NextProposal() ?? _queue.NextProposal();
 
     /// <summary>
     /// Notifies the component that planned a configuration change of whether the Raft core accepted it.
     /// </summary>
     public void Proposed(in ConfigProposal proposal, in ConfigOutcome outcome)
     {
+        // Automatic changes have no proposal id, because no caller waits for them.
         if (proposal.Proposal == ProposalId.None)
         {
             _reconciler.Proposed(outcome);
@@ -246,11 +248,11 @@ internal sealed class Membership
         NoteApplied();
         _membership.State = ComputeState();
 
-        // A withdrawn member's Raft core no longer runs, so its role is stale. Report it as a follower without a
-        // leader, so that clients do not mistake it for the leader.
+        // The Raft core of a member that is out of service no longer runs, so its role is stale. Report it as a
+        // follower without a leader, so that clients do not mistake it for the leader.
         var status = _core.Status();
         _status.Publish(
-            _isWithdrawn ? status with { Role = RaftRole.Follower, Leader = NodeId.None, Followers = [] } : status);
+            _isOutOfService ? status with { Role = RaftRole.Follower, Leader = NodeId.None, Followers = [] } : status);
     }
 
     /// <summary>Rejects a queued request, because the node has stopped or does not participate in Raft.</summary>
@@ -293,7 +295,7 @@ internal sealed class Membership
         var roster = Roster.Of(_core.Config.Config);
         _membership.Roster = roster;
         _membership.State = ComputeInitialState(roster);
-        Reach(roster);
+        SetPeersToDial(roster);
     }
 
     private NodeState ComputeInitialState(Roster roster)
@@ -303,7 +305,7 @@ internal sealed class Membership
             return NodeState.Unconfigured;
         }
 
-        if (!TakesPart)
+        if (!ParticipatesInRaft)
         {
             return NodeState.FirstStart;
         }
@@ -312,17 +314,17 @@ internal sealed class Membership
     }
 
     // Sets the peers to dial, except for members that are registered but have not started yet (IsAnnounced).
-    private void Reach(Roster roster) =>
+    private void SetPeersToDial(Roster roster) =>
         _link.SetPeers([.. roster.Members.Where(static member => !member.IsAnnounced)]);
 
     // Leaves the current cluster if this node is empty, and reports to the callback whether it has left. To decide
     // whether the node is empty, it blocks new log entries and waits for those in flight.
-    private void Leave(Action<bool> callback)
+    private void LeaveIfEmpty(Action<bool> callback)
     {
         NoteApplied();
         var state = ComputeState();
-        if (_identityChange.IsUnderWay
-            || state is not (NodeState.Unconfigured or NodeState.Alone or NodeState.FirstStart))
+        var mayBeEmpty = state is NodeState.Unconfigured or NodeState.Alone or NodeState.FirstStart;
+        if (_identityChange.IsUnderWay || !mayBeEmpty)
         {
             callback(false);
             return;
@@ -364,10 +366,9 @@ internal sealed class Membership
         _membership.Roster = roster;
         _context.Facts.Members = roster.Members;
 
-        // A silent member was removed and has disconnected from its peers for good.
-        if (!_isSilent)
+        if (!_isRemovedAndDisconnected)
         {
-            Reach(roster);
+            SetPeersToDial(roster);
         }
 
         var membership = committed is null ? Roster.Empty : Roster.Of(committed.Config);
@@ -381,17 +382,17 @@ internal sealed class Membership
     // because member ids are never reused.
     private void DisconnectIfRemoved()
     {
-        if (!_isSilent && _isRemoved && _core.Leader != _context.Self)
+        if (!_isRemovedAndDisconnected && _isRemoved && _core.Leader != _context.Self)
         {
-            _isSilent = true;
+            _isRemovedAndDisconnected = true;
             _link.SetPeers([]);
             ReportedRemoved();
         }
     }
 
-    // Sets _hasApplied once enough of the log is applied to tell whether the node has data. There is nothing to wait
-    // for if the log holds only the initial configuration.
-    private void NoteApplied() => _hasApplied |= _core.IsIdle || _core.Last.Index <= LogIndex.Zero.Next;
+    // Sets _hasReplayedLog once enough of the log is applied to tell whether the node has data. There is nothing to
+    // wait for if the log holds only the initial configuration.
+    private void NoteApplied() => _hasReplayedLog |= _core.IsIdle || _core.Last.Index <= LogIndex.Zero.Next;
 
     // Computes the state that peers see in the handshake, which decides whether another cluster may add this node.
     private NodeState ComputeState()
@@ -401,7 +402,7 @@ internal sealed class Membership
             return NodeState.Unconfigured;
         }
 
-        if (_wentBack)
+        if (_hasLostWrites)
         {
             return NodeState.WentBack;
         }
@@ -422,7 +423,7 @@ internal sealed class Membership
             return NodeState.Member;
         }
 
-        if (!_hasApplied)
+        if (!_hasReplayedLog)
         {
             return NodeState.Starting;
         }

@@ -4,11 +4,11 @@ namespace Quorate.Node;
 
 /// <summary>A membership change in the <see cref="ChangeQueue"/>, and its progress.</summary>
 internal sealed class PendingChange(
-    ProposalId proposal, NodeId asker, MemberChange change, bool force, long deadlineTick)
+    ProposalId proposal, NodeId requester, MemberChange change, bool force, long deadlineTick)
 {
     public ProposalId Proposal { get; } = proposal;
 
-    public NodeId Asker { get; } = asker;
+    public NodeId Requester { get; } = requester;
 
     public MemberChange Change { get; } = change;
 
@@ -26,7 +26,7 @@ internal sealed class PendingChange(
     public int UrlAt { get; set; }
 
     /// <summary>The id of the pending probe of one of the <c>Urls</c>; 0 if no probe is pending.</summary>
-    public ulong Token { get; set; }
+    public ulong ProbeId { get; set; }
 
     /// <summary>The tick at which the probe of the current URL started.</summary>
     public long AskedAt { get; set; }
@@ -47,11 +47,11 @@ internal sealed class PendingChange(
     public long ConfirmAgainAt { get; set; }
 
     /// <summary>Why the change is still waiting. This becomes the error if it times out.</summary>
-    public (ChangeRefusal Why, string Words) Waits { get; set; } =
+    public (ChangeRefusal Why, string Words) WaitReason { get; set; } =
         (ChangeRefusal.NoLeader, "timed out waiting for a leader to accept the change");
 
     public ChangeRequest ToRequest(uint timeoutMs) => new(Proposal, Change, Force, timeoutMs);
 
     /// <inheritdoc/>
-    public override string ToString() => $"{Change} asked of {Asker}, waits: {Waits.Words}";
+    public override string ToString() => $"{Change} asked of {Requester}, waits: {WaitReason.Words}";
 }

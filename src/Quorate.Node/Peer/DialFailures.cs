@@ -37,7 +37,7 @@ internal sealed class DialFailures(int patienceTicks)
     /// Whether the caller should log the peer as unreachable. Returns true once per outage, and only after the peer has
     /// been unreachable for <c>patienceTicks</c>.
     /// </summary>
-    public bool MayLogSilence()
+    public bool MayLogUnreachable()
     {
         if (_isSilenceReported || _ticks < patienceTicks)
         {

@@ -70,6 +70,8 @@ internal static class HandshakeValidator
         + "only rejoin as a new member: run `quorate reset` on its directory, start it again, and run "
         + $"`{TypedCommand.Replace(other.Name, other.PeerUrls)}` against a current member");
 
+    // Returns null if both sides are in the same cluster. Even a valid invitation is rejected, with Joining: the hub
+    // then makes this node take its new identity, so that a later handshake succeeds.
     private static HandshakeRejection? CheckCluster(PeerHello own, PeerHello other)
     {
         var isInvited = other.IsInvitation && other.ClusterId != UInt128.Zero
@@ -134,11 +136,11 @@ internal static class HandshakeValidator
                 : Reject(RefusedBecause.OtherDirectory, $"{other} has the same member id as {own}");
         }
 
-        if (!IsWanted(own, other) || !IsWanted(other, own))
+        if (!Expects(own, other) || !Expects(other, own))
         {
             return Reject(
                 RefusedBecause.Misdirected,
-                $"{own} and {other} connected, but member {(IsWanted(own, other) ? other.Expected : own.Expected)} was "
+                $"{own} and {other} connected, but member {(Expects(own, other) ? other.Expected : own.Expected)} was "
                 + "expected at that address");
         }
 
@@ -184,7 +186,7 @@ internal static class HandshakeValidator
                 + $"{member.LevelInForce}: upgrade \"{who.Name}\"")
             : null;
 
-    private static bool IsWanted(PeerHello caller, PeerHello called) =>
+    private static bool Expects(PeerHello caller, PeerHello called) =>
         caller.Expected == NodeId.None || caller.Expected == called.Member;
 
     private static string Range(PeerHello hello) => $"{hello.ProtocolMin}-{hello.ProtocolMax}";

@@ -42,7 +42,7 @@ public sealed partial class PeerHub
         // lost data.
         if (PeerCodec.PeekPromise(body) is { } durable)
         {
-            session.Heard!.Note(new Promise(PeerFrame.GroupOf(body), durable));
+            session.PeerPromises!.Note(new Promise(PeerFrame.GroupOf(body), durable));
         }
 
         switch (kind)

@@ -19,7 +19,7 @@ public sealed partial class PeerHub
         {
             var link = Find(hello.Member);
             rejection = HandshakeValidator.Check(
-                own, hello, known ?? link?.MetDirectory, _removed.Contains(hello.Member));
+                own, hello, known ?? link?.FirstDirectoryId, _removed.Contains(hello.Member));
             if (rejection is null && link is not null)
             {
                 // Another process of this member may still be connected: its predecessor, or a duplicate.
@@ -152,30 +152,32 @@ public sealed partial class PeerHub
             var link = FindOrAdd(hello.Member);
             isNews = !link.IsUp;
             older = link.Enter(session, hello);
-            session.Heard = link.Promises;
+            session.PeerPromises = link.Promises;
             session.Figures = link.Output.Figures;
             link.DialFailures.Clear();
             link.FailedDial = null;
-            link.IsLossOpen = true;
+            link.MayReportExit = true;
             comparesTiming = !link.TimingWasCompared;
             link.TimingWasCompared = true;
             _rejections.Forget(hello.Member);
             if (isNews)
             {
-                _news.AddUp(hello.Member, hello);
+                _linkEvents.AddUp(hello.Member, hello);
             }
         }
 
         older?.End("replaced by a newer connection");
         LogUp(session, hello, isNews, comparesTiming);
-        _news.Deliver(Sink);
+        _linkEvents.Deliver(Sink);
     }
 
     /// <summary>Called when a session has closed.</summary>
-    internal void OnEnded(PeerSession session, bool wasUp, bool rejected, string why)
+    internal void OnEnded(PeerSession session, bool wasUp, bool isDialRefused, string why)
     {
         PeerLink? link;
         var isNews = false;
+
+        // The dial failed before the link came up, and not because of a lasting rejection, which OnRejected records.
         var isUnreached = session is { IsDialed: true, WasRejected: false } && !wasUp;
         bool isStopping;
         lock (_gate)
@@ -185,7 +187,7 @@ public sealed partial class PeerHub
             link = Find(session.IsDialed ? session.Dialed : session.Hello?.Member ?? NodeId.None);
             if (link is not null)
             {
-                isNews = Unlink(link, session, wasUp, rejected);
+                isNews = Unlink(link, session, wasUp, isDialRefused);
                 if (isUnreached)
                 {
                     link.FailedDial =
@@ -210,7 +212,7 @@ public sealed partial class PeerHub
             LogUnreachable(link, why);
         }
 
-        _news.Deliver(Sink);
+        _linkEvents.Deliver(Sink);
     }
 
     /// <summary>A handshake was rejected by us, or by the other side.</summary>
@@ -230,7 +232,7 @@ public sealed partial class PeerHub
                 };
             }
 
-            isNews = !rejection.IsTransient && IsNews(session, link, rejection, byPeer);
+            isNews = !rejection.IsTransient && TryRecordRejection(session, link, rejection, byPeer);
         }
 
         switch (rejection.Because)
@@ -255,7 +257,7 @@ public sealed partial class PeerHub
                 Close();
                 break;
             case RefusedBecause.Twin when isNews && !byPeer:
-                LogDuplicate(session);
+                WarnConnectedTwin(session);
                 break;
         }
 
@@ -321,7 +323,7 @@ public sealed partial class PeerHub
 
     // Whether a handshake rejection is new and should be logged. A member that has lost acknowledged writes or runs as
     // two processes is rejected on every connection, so those rejections are logged only once for the member.
-    private bool IsNews(PeerSession session, PeerLink? dialed, in HandshakeRejection rejection, bool byPeer)
+    private bool TryRecordRejection(PeerSession session, PeerLink? dialed, in HandshakeRejection rejection, bool byPeer)
     {
         if (rejection.IsOfMember && byPeer)
         {
@@ -338,7 +340,7 @@ public sealed partial class PeerHub
 
     // Called after rejecting a second process that claims a peer's identity. Sends a warning to the first process,
     // which is still connected.
-    private void LogDuplicate(PeerSession rejected)
+    private void WarnConnectedTwin(PeerSession rejected)
     {
         var buffer = new PeerBuffer();
         new TwinSeen(rejected.Hello!.BootNonce, rejected.Remote).Write(buffer);
@@ -367,11 +369,11 @@ public sealed partial class PeerHub
         {
             if (Find(hello.Member) is not { IsUp: true })
             {
-                _news.AddWentBack(hello.Member);
+                _linkEvents.AddWentBack(hello.Member);
             }
         }
 
-        _news.Deliver(Sink);
+        _linkEvents.Deliver(Sink);
     }
 
     private IEnumerable<PeerSession> SessionsWith(NodeId peer)
@@ -384,7 +386,7 @@ public sealed partial class PeerHub
 
     // Removes a closed session from the peer's connection state. Returns true if it was the last connection to the
     // peer.
-    private bool Unlink(PeerLink link, PeerSession session, bool wasUp, bool rejected)
+    private bool Unlink(PeerLink link, PeerSession session, bool wasUp, bool isDialRefused)
     {
         var wasLinked = link.IsUp;
         link.CountFailure(session, _options.SilenceTicksMax);
@@ -397,14 +399,14 @@ public sealed partial class PeerHub
         var isLoss = wasLinked && !link.IsUp;
         if (isLoss)
         {
-            _news.AddDown(link.Id, rejected: false);
+            _linkEvents.AddDown(link.Id, rejected: false);
         }
-        else if (rejected && !link.IsUp && link.IsLossOpen && link.Info?.PeerUrls.Contains(session.Url) is true)
+        else if (isDialRefused && !link.IsUp && link.MayReportExit && link.Info?.PeerUrls.Contains(session.Url) is true)
         {
             // A refused connection means that the host is up but the peer's process has exited. Report the exit only
             // once per disconnection, and only if the refusal came from one of the member's configured addresses.
-            link.IsLossOpen = false;
-            _news.AddDown(link.Id, rejected: true);
+            link.MayReportExit = false;
+            _linkEvents.AddDown(link.Id, rejected: true);
         }
 
         if (link.IsForgettable)
@@ -449,7 +451,7 @@ public sealed partial class PeerHub
         lock (_gate)
         {
             info = link?.Info;
-            if (info is null || link!.IsUp || !link.DialFailures.MayLogSilence())
+            if (info is null || link!.IsUp || !link.DialFailures.MayLogUnreachable())
             {
                 return;
             }

@@ -21,7 +21,7 @@ public sealed partial class PeerHub
     private readonly IPeerTransport _transport;
     private readonly IRandomSource _random;
     private readonly ILogger _logger;
-    private readonly LinkNotifier _news = new();
+    private readonly LinkNotifier _linkEvents = new();
     private readonly RejectionHistory _rejections = new();
 
     // The terms and indexes that this process has reported as durable to any peer, or found on disk at startup.
@@ -449,7 +449,7 @@ public sealed partial class PeerHub
         {
             change(Array.Find(_groups, known => known.Group == group)
                 ?? throw new InvariantViolationException($"{group} opens before it says whom it talks with"));
-            FollowGroups();
+            MergeGroupMembers();
         }
     }
 
@@ -499,7 +499,7 @@ public sealed partial class PeerHub
 
     // Combines the member lists of all Raft groups. A member is dialed while it belongs to any group. It counts as
     // removed if a group has removed it and it no longer belongs to any group.
-    private void FollowGroups()
+    private void MergeGroupMembers()
     {
         foreach (var link in _links)
         {

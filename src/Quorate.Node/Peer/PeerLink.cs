@@ -20,7 +20,7 @@ internal sealed class PeerLink(NodeId id, PeerOutput output, RedialTimer redial,
     private readonly List<FrameRefusal> _rejectedFrames = [];
     private string[] _hints = [];
     private PeerSession? _current;
-    private ulong _metProcess;
+    private ulong _lastBootNonce;
 
     public NodeId Id { get; } = id;
 
@@ -38,7 +38,7 @@ internal sealed class PeerLink(NodeId id, PeerOutput output, RedialTimer redial,
     public PeerSession? Accepted { get; private set; }
 
     /// <summary>The id of the peer's data directory, as reported in its first handshake with this process.</summary>
-    public UInt128? MetDirectory { get; private set; }
+    public UInt128? FirstDirectoryId { get; private set; }
 
     /// <summary>The terms and indexes that the peer has reported to this process as durable.</summary>
     public Promises Promises { get; } = new();
@@ -92,7 +92,7 @@ internal sealed class PeerLink(NodeId id, PeerOutput output, RedialTimer redial,
     /// Whether the next "connection refused" should be reported as an exit of the peer's process. Set when the peer
     /// connects and cleared after the report, so that each exit is reported once.
     /// </summary>
-    public bool IsLossOpen { get; set; }
+    public bool MayReportExit { get; set; }
 
     public bool IsUp => _current is not null;
 
@@ -131,8 +131,8 @@ internal sealed class PeerLink(NodeId id, PeerOutput output, RedialTimer redial,
     /// <param name="start">The initial member list from this process's settings.</param>
     public IReadOnlyList<string> AddressesToTry(IReadOnlyList<StartMember> start)
     {
-        var said = start.Where(member => member.Name == Info!.Name).SelectMany(static member => member.PeerUrls);
-        var others = _hints.Concat(said).Where(url => !MemberRules.DropsTls(Info!.PeerUrls, [url]));
+        var initialUrls = start.Where(member => member.Name == Info!.Name).SelectMany(static member => member.PeerUrls);
+        var others = _hints.Concat(initialUrls).Where(url => !MemberRules.DropsTls(Info!.PeerUrls, [url]));
         return [.. Info!.PeerUrls.Concat(others).Distinct(StringComparer.Ordinal)];
     }
 
@@ -160,14 +160,14 @@ internal sealed class PeerLink(NodeId id, PeerOutput output, RedialTimer redial,
     {
         NeedsSmallFrames = !hello.AcceptsLargeFrames;
         Build = hello.Build;
-        MetDirectory ??= hello.DirectoryId;
+        FirstDirectoryId ??= hello.DirectoryId;
 
         // Reset the reconnect backoff if the peer has restarted. We detect a peer's exit when reconnecting to it is
         // refused. If this peer later exits as the leader, a long backoff would delay that detection, and thus the
         // election.
-        if (hello.BootNonce != _metProcess)
+        if (hello.BootNonce != _lastBootNonce)
         {
-            _metProcess = hello.BootNonce;
+            _lastBootNonce = hello.BootNonce;
             Redial.Reset();
         }
 

@@ -16,7 +16,7 @@ internal sealed class PeerOutput(int turnBytesMax, PeerFigures metrics)
     private readonly Lock _gate = new();
     private readonly Lane _data = new(turnBytesMax, metrics);
     private readonly Lane _control = new(turnBytesMax, metrics);
-    private readonly PeerBuffer _now = new();
+    private readonly PeerBuffer _immediate = new();
     private (GroupId Group, int Tick)? _orderedHeartbeat;
 
     public PeerFigures Figures => metrics;
@@ -38,12 +38,14 @@ internal sealed class PeerOutput(int turnBytesMax, PeerFigures metrics)
         lock (_gate)
         {
             var lane = LaneOf(message);
+
+            // On the control connection, this heartbeat can arrive before the appends that it names as sent.
             if (lane == _control && message is Message.HeartbeatRequest beat && beat.Sent > beat.Commit)
             {
                 return AddOvertaking(group, beat);
             }
 
-            return lane.HasSpace() && lane.Added(PeerCodec.TryWrite(lane.BufferOf(group), message));
+            return lane.HasSpace() && lane.CountFrame(PeerCodec.TryWrite(lane.BufferOf(group), message));
         }
     }
 
@@ -58,7 +60,7 @@ internal sealed class PeerOutput(int turnBytesMax, PeerFigures metrics)
                 return false;
             }
 
-            var isAdded = _data.Added(PeerCodec.TryWriteAppend(buffer, from, append, records));
+            var isAdded = _data.CountFrame(PeerCodec.TryWriteAppend(buffer, from, append, records));
             if (isAdded && buffer.Length > PeerBuffer.KeptBytesMax)
             {
                 // Send a large buffer at once, because the next frame would make it double in size.
@@ -79,7 +81,7 @@ internal sealed class PeerOutput(int turnBytesMax, PeerFigures metrics)
         lock (_gate)
         {
             _data.Flush();
-            return SendNow(PeerCodec.TryWriteForward(NowOf(group), forward, payloads), isRequest: true);
+            return SendNow(PeerCodec.TryWriteForward(ImmediateBufferOf(group), forward, payloads), isRequest: true);
         }
     }
 
@@ -90,7 +92,8 @@ internal sealed class PeerOutput(int turnBytesMax, PeerFigures metrics)
     {
         lock (_gate)
         {
-            return _data.HasSpace() && _data.Added(PeerCodec.TryWriteChange(_data.BufferOf(group), from, to, request))
+            return _data.HasSpace()
+                && _data.CountFrame(PeerCodec.TryWriteChange(_data.BufferOf(group), from, to, request))
                 && _data.Flush();
         }
     }
@@ -99,7 +102,7 @@ internal sealed class PeerOutput(int turnBytesMax, PeerFigures metrics)
     {
         lock (_gate)
         {
-            return SendNow(PeerCodec.TryWriteChangeResponse(NowOf(group), from, to, response));
+            return SendNow(PeerCodec.TryWriteChangeResponse(ImmediateBufferOf(group), from, to, response));
         }
     }
 
@@ -108,7 +111,7 @@ internal sealed class PeerOutput(int turnBytesMax, PeerFigures metrics)
         lock (_gate)
         {
             return Control.Session is not null && Control.HasSpace()
-                && Control.Added(PeerCodec.TryWriteVitals(Control.BufferOf(group), to, vitals));
+                && Control.CountFrame(PeerCodec.TryWriteVitals(Control.BufferOf(group), to, vitals));
         }
     }
 
@@ -125,7 +128,7 @@ internal sealed class PeerOutput(int turnBytesMax, PeerFigures metrics)
     {
         lock (_gate)
         {
-            return SendNow(PeerCodec.TryWrite(NowOf(group), message), LaneOf(message));
+            return SendNow(PeerCodec.TryWrite(ImmediateBufferOf(group), message), LaneOf(message));
         }
     }
 
@@ -134,7 +137,7 @@ internal sealed class PeerOutput(int turnBytesMax, PeerFigures metrics)
     {
         lock (_gate)
         {
-            return SendNow(PeerCodec.TryWriteAppend(NowOf(group), from, append, records));
+            return SendNow(PeerCodec.TryWriteAppend(ImmediateBufferOf(group), from, append, records));
         }
     }
 
@@ -142,7 +145,7 @@ internal sealed class PeerOutput(int turnBytesMax, PeerFigures metrics)
     {
         lock (_gate)
         {
-            return SendNow(PeerCodec.TryWriteChunk(NowOf(group), from, to, chunk));
+            return SendNow(PeerCodec.TryWriteChunk(ImmediateBufferOf(group), from, to, chunk));
         }
     }
 
@@ -150,7 +153,7 @@ internal sealed class PeerOutput(int turnBytesMax, PeerFigures metrics)
     {
         lock (_gate)
         {
-            return SendNow(PeerCodec.TryWriteAck(NowOf(group), from, to, ack));
+            return SendNow(PeerCodec.TryWriteAck(ImmediateBufferOf(group), from, to, ack));
         }
     }
 
@@ -158,7 +161,7 @@ internal sealed class PeerOutput(int turnBytesMax, PeerFigures metrics)
     {
         lock (_gate)
         {
-            return SendNow(PeerCodec.TryWriteValues(NowOf(group), from, to, message));
+            return SendNow(PeerCodec.TryWriteValues(ImmediateBufferOf(group), from, to, message));
         }
     }
 
@@ -178,16 +181,16 @@ internal sealed class PeerOutput(int turnBytesMax, PeerFigures metrics)
         if (_orderedHeartbeat != now && _data.HasSpace())
         {
             _orderedHeartbeat = now;
-            _data.Added(PeerCodec.TryWrite(_data.BufferOf(group), beat));
+            _data.CountFrame(PeerCodec.TryWrite(_data.BufferOf(group), beat));
         }
 
-        return _control.HasSpace() && _control.Added(PeerCodec.TryWriteOvertaking(_control.BufferOf(group), beat));
+        return _control.HasSpace() && _control.CountFrame(PeerCodec.TryWriteOvertaking(_control.BufferOf(group), beat));
     }
 
-    private PeerBuffer NowOf(GroupId group)
+    private PeerBuffer ImmediateBufferOf(GroupId group)
     {
-        _now.Group = group;
-        return _now;
+        _immediate.Group = group;
+        return _immediate;
     }
 
     private bool SendNow(bool written, Lane? lane = null, bool isRequest = false)
@@ -198,7 +201,7 @@ internal sealed class PeerOutput(int turnBytesMax, PeerFigures metrics)
             return false;
         }
 
-        return (lane ?? _data).SendAndClear(_now, frames: 1, isRequest);
+        return (lane ?? _data).SendAndClear(_immediate, frames: 1, isRequest);
     }
 
     /// <summary>One connection, and the frames that this node loop iteration has buffered for it.</summary>
@@ -228,7 +231,7 @@ internal sealed class PeerOutput(int turnBytesMax, PeerFigures metrics)
 
         public bool HasSpace() => CountDropUnless(Session is not null && _buffer.Length < bytesMax, frames: 1);
 
-        public bool Added(bool written)
+        public bool CountFrame(bool written)
         {
             _frames += written ? 1 : 0;
             return CountDropUnless(written, frames: 1);

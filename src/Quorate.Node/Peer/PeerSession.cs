@@ -32,7 +32,7 @@ internal sealed class PeerSession : IPeerConnectionHandler
 
     // The terms and indexes that the peer had reported as durable before this handshake's Hello was sent. The peer
     // reports them again in its Accept frame. Lower values there mean that it has lost data.
-    private Promise[] _known = [];
+    private Promise[] _earlierPromises = [];
 
     private PeerSession(PeerHub hub, PeerHubOptions options, NodeId dialed, string url)
     {
@@ -89,7 +89,7 @@ internal sealed class PeerSession : IPeerConnectionHandler
     /// <summary>
     /// Tracks the terms and log indexes that the peer reports as durable. Set once the handshake has succeeded.
     /// </summary>
-    public Promises? Heard { get; set; }
+    public Promises? PeerPromises { get; set; }
 
     /// <summary>The peer's traffic statistics. Set once the link is up.</summary>
     public PeerFigures? Figures { get; set; }
@@ -159,6 +159,7 @@ internal sealed class PeerSession : IPeerConnectionHandler
                 break;
             }
 
+            // No whole frame is left. The transport keeps the unconsumed bytes until more arrive.
             if (used == 0)
             {
                 _isMidFrame = done < bytes.Length;
@@ -219,12 +220,12 @@ internal sealed class PeerSession : IPeerConnectionHandler
 
         if (waitedTicks > _options.HandshakeTicksMax)
         {
-            End(rejected: false, _phase == Phase.Dialing ? "connection timed out" : "handshake timed out");
+            End(isDialRefused: false, _phase == Phase.Dialing ? "connection timed out" : "handshake timed out");
         }
     }
 
     /// <summary>Closes the session at the request of the <c>PeerHub</c>.</summary>
-    public void End(string why) => End(rejected: false, why);
+    public void End(string why) => End(isDialRefused: false, why);
 
     private void TickUp()
     {
@@ -236,14 +237,14 @@ internal sealed class PeerSession : IPeerConnectionHandler
         _hasEchoed = false;
         if (_ticksSinceReceive > _options.SilenceTicksMax)
         {
-            End(rejected: false, "timed out waiting for data from the peer");
+            End(isDialRefused: false, "timed out waiting for data from the peer");
         }
         else if (Hello!.FeatureLevel < _options.LevelInForce())
         {
             // Disconnect a peer that does not support the cluster's feature level. The peer learns the reason when its
             // next handshake is rejected.
             End(
-                rejected: false,
+                isDialRefused: false,
                 $"the peer supports feature level {Hello.FeatureLevel}, but the cluster uses a higher one");
         }
         else
@@ -265,7 +266,7 @@ internal sealed class PeerSession : IPeerConnectionHandler
 
         if (!_hasSent && _ticksSinceSend >= _options.KeepAliveTicks)
         {
-            SendBare(PeerFrameKind.KeepAlive);
+            SendEmptyFrame(PeerFrameKind.KeepAlive);
             _ticksSinceSend = 0;
         }
     }
@@ -340,6 +341,7 @@ internal sealed class PeerSession : IPeerConnectionHandler
         }
     }
 
+    // Reports the result of our own probe, or responds to a peer's probe with our Hello.
     private void OnInquiry(PeerHello hello)
     {
         if (IsInquiry)
@@ -362,7 +364,7 @@ internal sealed class PeerSession : IPeerConnectionHandler
         {
             EndForGarbage("a malformed Accept frame");
         }
-        else if (_hub.CheckPromises(this, _known, reported) is { } rejection)
+        else if (_hub.CheckPromises(this, _earlierPromises, reported) is { } rejection)
         {
             Reject(rejection);
         }
@@ -498,7 +500,7 @@ internal sealed class PeerSession : IPeerConnectionHandler
     {
         WasRejected = !rejection.IsTransient;
         _hub.OnRejected(this, rejection, byPeer);
-        End(rejected: false, rejection switch
+        End(isDialRefused: false, rejection switch
         {
             { IsFromWrongNode: true } => "a different member responds at that address",
             { IsTransient: true } => rejection.Words,
@@ -508,13 +510,13 @@ internal sealed class PeerSession : IPeerConnectionHandler
 
     private void SendHello()
     {
-        _known = _hub.PromisesOf(IsDialed ? Dialed : Hello!.Member);
+        _earlierPromises = _hub.PromisesOf(IsDialed ? Dialed : Hello!.Member);
         var buffer = new PeerBuffer();
         _hub.HelloFor(this).Write(buffer);
         TrySend(buffer.Written);
     }
 
-    private void SendBare(PeerFrameKind kind)
+    private void SendEmptyFrame(PeerFrameKind kind)
     {
         var buffer = new PeerBuffer();
         var start = PeerFrame.Begin(buffer, kind);
@@ -542,10 +544,10 @@ internal sealed class PeerSession : IPeerConnectionHandler
     private void EndForGarbage(string what)
     {
         _hub.OnGarbage(this, what);
-        End(rejected: false, $"it sent {what}");
+        End(isDialRefused: false, $"it sent {what}");
     }
 
-    private void End(bool rejected, string why)
+    private void End(bool isDialRefused, string why)
     {
         bool wasUp;
         lock (_gate)
@@ -556,12 +558,12 @@ internal sealed class PeerSession : IPeerConnectionHandler
             }
 
             wasUp = _phase == Phase.Up;
-            rejected &= _phase == Phase.Dialing;
+            isDialRefused &= _phase == Phase.Dialing;
             _phase = Phase.Ended;
         }
 
         _connection?.Close();
-        _hub.OnEnded(this, wasUp, rejected, why);
+        _hub.OnEnded(this, wasUp, isDialRefused, why);
     }
 
     // Moves the session to a new phase. Returns false if any thread has already ended the session.

@@ -13,7 +13,7 @@ public sealed class DirectorySurvey
     private readonly IReadOnlyList<EntryHeader> _entries;
 
     private DirectorySurvey(
-        DataDirectory directory, WalRecovered log, IReadOnlyList<SnapshotMetadata> snapshots, bool isLogVoid)
+        DataDirectory directory, WalRecovered log, IReadOnlyList<SnapshotMetadata> snapshots, bool ignoresLog)
     {
         Path = directory.Path;
         Identity = directory.Identity;
@@ -22,11 +22,11 @@ public sealed class DirectorySurvey
         HardState = log.HardState;
         Snapshots = snapshots;
         var newest = snapshots.Count > 0 ? snapshots[0] : null;
-        _entries = isLogVoid ? [] : log.Entries;
-        Before = isLogVoid ? newest!.Last : log.Before;
-        IsLogBehindSnapshot = isLogVoid;
-        Committed = isLogVoid ? newest!.Last : NewestCommitted(log, newest);
-        Config = ConfigOf(isLogVoid ? [] : log.Configs, newest);
+        _entries = ignoresLog ? [] : log.Entries;
+        Before = ignoresLog ? newest!.Last : log.Before;
+        IsLogBehindSnapshot = ignoresLog;
+        Committed = ignoresLog ? newest!.Last : NewestCommitted(log, newest);
+        Config = ConfigOf(ignoresLog ? [] : log.Configs, newest);
     }
 
     /// <summary>The directory's path.</summary>
@@ -104,11 +104,11 @@ public sealed class DirectorySurvey
         // Ignore the log, as startup does, if it lacks the newest snapshot's last entry. That happens when a member
         // saves a leader's snapshot, but exits before recording the installation in the WAL.
         var list = snapshots.List();
-        var isLogVoid = list.Count > 0 && !Holds(log.Before, log.Entries, list[0].Last);
+        var ignoresLog = list.Count > 0 && !Holds(log.Before, log.Entries, list[0].Last);
         var warnings = facts.Concat(snapshots.TakeFacts())
             .Where(fact =>
                 fact is StorageFact.SnapshotSkipped or StorageFact.WalTailCut or StorageFact.WalPrefixSkipped);
-        return new DirectorySurvey(directory, log, list, isLogVoid)
+        return new DirectorySurvey(directory, log, list, ignoresLog)
         {
             Segments = segments,
             HasTornTail = facts.Any(fact => fact is StorageFact.WalTailCut),

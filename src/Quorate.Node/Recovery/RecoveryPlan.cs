@@ -63,7 +63,7 @@ public sealed class RecoveryPlan
             RequireSameCluster(own, other);
         }
 
-        RequireFurthest(own, [own, .. others]);
+        RequireMostUpToDate(own, [own, .. others]);
 
         // The only voter of a cluster cannot lose quorum, so it needs no recovery. The exception is a member that lost
         // its log and is still catching up: it may appear to be the only voter because its configuration is outdated.
@@ -83,7 +83,7 @@ public sealed class RecoveryPlan
     /// Whether the given directory counts toward the majority: the log being recovered is known to be at least as up to
     /// date as every entry that the directory's member acknowledged.
     /// </summary>
-    internal bool IsTrusted(DirectorySurvey survey) => FindDistrust(survey) is null;
+    internal bool IsTrusted(DirectorySurvey survey) => ExplainWhyUntrusted(survey) is null;
 
     private static void RequireMember(DirectorySurvey own)
     {
@@ -106,7 +106,8 @@ public sealed class RecoveryPlan
             : $"{other.Path} belongs to cluster {other.Identity.Cluster:x32}, but {own.Path} belongs to cluster "
                 + $"{own.Identity.Cluster:x32}: logs of different clusters cannot be compared, so leave it out");
 
-    private static void RequireFurthest(DirectorySurvey own, IReadOnlyList<DirectorySurvey> all)
+    // Throws unless `own` has the most up-to-date log among those that have the newest committed entry.
+    private static void RequireMostUpToDate(DirectorySurvey own, IReadOnlyList<DirectorySurvey> all)
     {
         var committed = NewestCommitted(all);
         var furthest = own.HoldsCommitted(committed) ? own : null;
@@ -160,7 +161,7 @@ public sealed class RecoveryPlan
     // Returns why this directory does not count toward the majority, or null if it does. It counts if it proves that
     // its member would vote for the log being recovered. As in an election, a log that a majority would vote for has
     // every committed entry.
-    private string? FindDistrust(DirectorySurvey survey)
+    private string? ExplainWhyUntrusted(DirectorySurvey survey)
     {
         var path = survey.Path;
         var name = survey.Identity.Name;
@@ -237,7 +238,7 @@ public sealed class RecoveryPlan
             yield return $"{RoleOf(member.Id)} {member} was not surveyed";
         }
 
-        foreach (var reason in _all.Select(FindDistrust).OfType<string>())
+        foreach (var reason in _all.Select(ExplainWhyUntrusted).OfType<string>())
         {
             yield return reason;
         }

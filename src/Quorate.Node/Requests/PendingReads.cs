@@ -35,11 +35,11 @@ internal sealed class PendingReads(LogIndex applied, int readsMax)
     /// Adds the reads of one node loop iteration under a new request id. Returns false, and adds none, if they exceed
     /// the limit.
     /// </summary>
-    public bool TryBegin(Queue<ReadRequest> reads, out ReadId question)
+    public bool TryBegin(Queue<ReadRequest> reads, out ReadId readId)
     {
         lock (_gate)
         {
-            question = default;
+            readId = default;
             if (_count + reads.Count > readsMax)
             {
                 return false;
@@ -47,8 +47,8 @@ internal sealed class PendingReads(LogIndex applied, int readsMax)
 
             _count += reads.Count;
             var batch = _pool.TryPop(out var pooled) ? pooled : new Batch();
-            question = new ReadId(++_lastId);
-            batch.Id = question;
+            readId = new ReadId(++_lastId);
+            batch.Id = readId;
             batch.Index = null;
             batch.EarliestDeadline = long.MaxValue;
             while (reads.TryDequeue(out var read))
@@ -75,7 +75,7 @@ internal sealed class PendingReads(LogIndex applied, int readsMax)
             batch.Index = index;
             if (_applied >= index)
             {
-                CompleteAll(batch, new ReadOutcome(true, null, index), completions);
+                CompleteAll(batch, new ReadOutcome(Confirmed: true, Refused: null, index), completions);
             }
         }
     }
@@ -87,7 +87,7 @@ internal sealed class PendingReads(LogIndex applied, int readsMax)
         {
             if (Find(id) is { } batch)
             {
-                CompleteAll(batch, new ReadOutcome(false, reason, LogIndex.Zero), completions);
+                CompleteAll(batch, new ReadOutcome(Confirmed: false, reason, LogIndex.Zero), completions);
             }
         }
     }
@@ -119,7 +119,7 @@ internal sealed class PendingReads(LogIndex applied, int readsMax)
             {
                 if (_batches[i].Index is not null)
                 {
-                    CompleteAll(_batches[i], new ReadOutcome(false, reason, LogIndex.Zero), completions);
+                    CompleteAll(_batches[i], new ReadOutcome(Confirmed: false, reason, LogIndex.Zero), completions);
                 }
             }
         }
@@ -148,7 +148,7 @@ internal sealed class PendingReads(LogIndex applied, int readsMax)
         {
             while (_batches.Count > 0)
             {
-                var outcome = new ReadOutcome(false, RefusalReason.ShuttingDown, LogIndex.Zero);
+                var outcome = new ReadOutcome(Confirmed: false, RefusalReason.ShuttingDown, LogIndex.Zero);
                 CompleteAll(_batches[^1], outcome, completions);
             }
         }

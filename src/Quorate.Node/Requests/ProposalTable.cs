@@ -61,7 +61,7 @@ internal sealed class ProposalTable(NodeId self, ulong bootNonce)
         {
             if (_bySequence.TryGetValue(id.Sequence, out var pending))
             {
-                Unplace(pending);
+                RemoveFromIndex(pending);
                 pending.At = at;
                 ref var head = ref CollectionsMarshal.GetValueRefOrAddDefault(_byIndex, at.Index.Value, out _);
                 (pending.NextAtSameIndex, head) = (head, pending);
@@ -116,7 +116,7 @@ internal sealed class ProposalTable(NodeId self, ulong bootNonce)
         lock (_gate)
         {
             _deadlines.Advance(tick, _scratch);
-            CompleteScratch(completions);
+            CompleteScratchAsUnknown(completions);
         }
     }
 
@@ -133,7 +133,7 @@ internal sealed class ProposalTable(NodeId self, ulong bootNonce)
                     && pending.ForwardTerm != Term.Zero
                     && pending.ForwardTerm < current,
                 _scratch);
-            CompleteScratch(completions);
+            CompleteScratchAsUnknown(completions);
         }
     }
 
@@ -146,7 +146,7 @@ internal sealed class ProposalTable(NodeId self, ulong bootNonce)
         {
             _deadlines.RemoveWhere(
                 pending => pending.At != EntryId.Zero && pending.At.Index <= upTo, _scratch);
-            CompleteScratch(completions);
+            CompleteScratchAsUnknown(completions);
         }
     }
 
@@ -156,7 +156,7 @@ internal sealed class ProposalTable(NodeId self, ulong bootNonce)
         lock (_gate)
         {
             _deadlines.RemoveWhere(_ => true, _scratch);
-            CompleteScratch(completions);
+            CompleteScratchAsUnknown(completions);
         }
     }
 
@@ -199,7 +199,7 @@ internal sealed class ProposalTable(NodeId self, ulong bootNonce)
         }
     }
 
-    private void CompleteScratch(Completions completions)
+    private void CompleteScratchAsUnknown(Completions completions)
     {
         foreach (var pending in _scratch)
         {
@@ -217,7 +217,7 @@ internal sealed class ProposalTable(NodeId self, ulong bootNonce)
 
     private void Remove(Pending pending)
     {
-        Unplace(pending);
+        RemoveFromIndex(pending);
         _bySequence.Remove(pending.Sequence);
         if (pending.Slot >= 0)
         {
@@ -233,7 +233,7 @@ internal sealed class ProposalTable(NodeId self, ulong bootNonce)
     }
 
     // Removes a proposal from the linked list of those at its log index, if it has been given an index.
-    private void Unplace(Pending pending)
+    private void RemoveFromIndex(Pending pending)
     {
         if (pending.At == EntryId.Zero)
         {

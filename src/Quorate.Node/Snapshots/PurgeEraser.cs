@@ -13,23 +13,23 @@ namespace Quorate.Node;
 internal sealed class PurgeEraser(CheckpointStore store, StateInUse state, Wal wal, int electionTicks, ILogger logger)
 {
     private readonly BackOff _backOff = new(electionTicks);
-    private long? _erased;
-    private long _erasing;
+    private long? _erasedPurges;
+    private long _erasingPurges;
 
     // Segment files of the store (not the WAL) with this id or a higher one were written after the purge.
     private ulong _firstCleanId;
 
     // The log index and segment file ids of the newest checkpoint; null if that checkpoint may still hold purged
     // versions.
-    private (LogIndex Index, ulong[] Segments)? _clean;
+    private (LogIndex Index, ulong[] Segments)? _cleanCheckpoint;
 
-    public bool IsErasing => _erasing != 0;
+    public bool IsErasing => _erasingPurges != 0;
 
     /// <summary>Advances time by one tick, and returns whether a checkpoint is needed.</summary>
     public bool Tick()
     {
         _backOff.Tick();
-        if (_clean is { } clean && !wal.IsErasing)
+        if (_cleanCheckpoint is { } clean && !wal.IsErasing)
         {
             FinishIfGone(clean.Index, clean.Segments);
         }
@@ -39,11 +39,11 @@ internal sealed class PurgeEraser(CheckpointStore store, StateInUse state, Wal w
 
     public void OnBegun(StateCheckpoint checkpoint)
     {
-        if (checkpoint.Purges != _erasing && IsPending(checkpoint.Purges))
+        if (checkpoint.Purges != _erasingPurges && IsPending(checkpoint.Purges))
         {
             _firstCleanId = store.Segments.NextId;
-            _erasing = checkpoint.Purges;
-            _clean = null;
+            _erasingPurges = checkpoint.Purges;
+            _cleanCheckpoint = null;
             _backOff.Succeeded();
             wal.BeginErasing();
         }
@@ -58,14 +58,14 @@ internal sealed class PurgeEraser(CheckpointStore store, StateInUse state, Wal w
             return;
         }
 
-        _clean = checkpoint.MayHoldPurged
+        _cleanCheckpoint = checkpoint.MayHoldPurged
             ? null
             : (new LogIndex(checkpoint.Applied.Index), [.. root.Segments.Select(static segment => segment.Id)]);
 
         // A checkpoint rewrites only a few of the files that hold purged versions. If it made progress and more files
         // remain, request another checkpoint at once. Otherwise back off: any remaining files are blocked by the WAL, a
         // reader or a repair.
-        if (_clean is null && checkpoint.ReplacedBytes > 0)
+        if (_cleanCheckpoint is null && checkpoint.ReplacedBytes > 0)
         {
             _backOff.Succeeded();
         }
@@ -75,7 +75,8 @@ internal sealed class PurgeEraser(CheckpointStore store, StateInUse state, Wal w
         }
     }
 
-    private bool IsPending(long purges) => purges != 0 && purges != (_erased ??= ErasedPurges.Load(store.Snapshots));
+    private bool IsPending(long purges) =>
+        purges != 0 && purges != (_erasedPurges ??= ErasedPurges.Load(store.Snapshots));
 
     private void FinishIfGone(LogIndex checkpoint, ulong[] segments)
     {
@@ -86,11 +87,11 @@ internal sealed class PurgeEraser(CheckpointStore store, StateInUse state, Wal w
                 && store.Segments.ListFiles().Except(segments).All(id => id >= _firstCleanId);
             if (areOldFilesGone)
             {
-                ErasedPurges.Save(store.Snapshots, _erasing);
-                _erased = _erasing;
-                _erasing = 0;
-                _clean = null;
-                if (_erased == state.Root.Tables.Floors.Purges)
+                ErasedPurges.Save(store.Snapshots, _erasingPurges);
+                _erasedPurges = _erasingPurges;
+                _erasingPurges = 0;
+                _cleanCheckpoint = null;
+                if (_erasedPurges == state.Root.Tables.Floors.Purges)
                 {
                     logger.PurgedHistoryErased();
                 }
@@ -100,7 +101,7 @@ internal sealed class PurgeEraser(CheckpointStore store, StateInUse state, Wal w
         {
             // Ignore the error and retry after the next checkpoint. If the disk is full or failing, that checkpoint
             // reports it.
-            _clean = null;
+            _cleanCheckpoint = null;
         }
     }
 }

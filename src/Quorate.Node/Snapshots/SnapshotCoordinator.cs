@@ -24,9 +24,9 @@ internal sealed class SnapshotCoordinator : IDisposable
 
     // Alternates between taking, sending and receiving snapshots and deleting unused files, so that writing a large
     // snapshot does not hold up a transfer that a peer is waiting for.
-    private readonly RoundRobin _kinds;
+    private readonly RoundRobin _tasks;
     private int _ticks;
-    private (StateCheckpoint State, SnapshotMetadata Metadata)? _asked;
+    private (StateCheckpoint State, SnapshotMetadata Metadata)? _requested;
     private StateCheckpoint? _finished;
     private bool _busy;
     private volatile bool _isIdle;
@@ -61,7 +61,7 @@ internal sealed class SnapshotCoordinator : IDisposable
         _sender = new SnapshotSender(store, context.Options, link, context.Inbox, _taker.Want);
         _receiver = new SnapshotReceiver(
             store, context.Options, link, context.Inbox, context.Facts, freeSpace + space.OnSnapshotOffered);
-        _kinds = new RoundRobin(
+        _tasks = new RoundRobin(
             () => StepIf(_taker.HasWork, StepTaker),
             () => StepIf(_sender.HasWork, _sender.Step),
             () => StepIf(_receiver.HasWork, _receiver.Step),
@@ -78,7 +78,7 @@ internal sealed class SnapshotCoordinator : IDisposable
         {
             lock (_gate)
             {
-                return !_isHalted && (_busy || _ticks > 0 || _control.Count > 0 || _asked is not null);
+                return !_isHalted && (_busy || _ticks > 0 || _control.Count > 0 || _requested is not null);
             }
         }
     }
@@ -116,7 +116,7 @@ internal sealed class SnapshotCoordinator : IDisposable
     {
         lock (_gate)
         {
-            _asked = (state, metadata);
+            _requested = (state, metadata);
             (_mayTake, _isTaking) = (false, true);
         }
 
@@ -143,10 +143,10 @@ internal sealed class SnapshotCoordinator : IDisposable
     }
 
     /// <summary>Requests a snapshot regardless of the schedule, to replace data that is damaged on disk.</summary>
-    public void Want() => Do(_taker.Want);
+    public void Want() => Enqueue(_taker.Want);
 
     /// <summary>Streams the newest snapshot to a peer that wants it.</summary>
-    public void Send(SnapshotToSend request) => Do(() => _sender.Begin(request));
+    public void Send(SnapshotToSend request) => Enqueue(() => _sender.Begin(request));
 
     /// <summary>Queues a received chunk. If the queue is full it is dropped, and the sender resends it.</summary>
     public void ChunkArrived(NodeId from, in SnapshotChunk chunk)
@@ -161,11 +161,11 @@ internal sealed class SnapshotCoordinator : IDisposable
 
         var copy = new ReceivedChunk(
             from, chunk.Transfer, (long)chunk.Offset, (long)chunk.Total, chunk.Metadata, chunk.Data.ToArray());
-        Do(() => _receiver.Arrived(copy));
+        Enqueue(() => _receiver.Arrived(copy));
     }
 
     /// <summary>Queues a receiver's acknowledgement.</summary>
-    public void AckArrived(NodeId from, SnapshotAck ack) => Do(() => _sender.Arrived(from, ack));
+    public void AckArrived(NodeId from, SnapshotAck ack) => Enqueue(() => _sender.Arrived(from, ack));
 
     /// <summary>
     /// Stops all snapshot work, so that a corrupt state never replaces a good snapshot or reaches a peer.
@@ -192,15 +192,15 @@ internal sealed class SnapshotCoordinator : IDisposable
 
         var worked = RunTicksAndQueuedActions();
         worked |= BeginRequestedCheckpoint();
-        worked |= _kinds.Step();
+        worked |= _tasks.Step();
         bool hasEnded;
         lock (_gate)
         {
-            var isTaking = _asked is not null || _taker.IsUnderWay;
+            var isTaking = _requested is not null || _taker.IsUnderWay;
             hasEnded = _isTaking && !isTaking;
             _busy = _taker.HasWork || _sender.HasWork || _receiver.HasWork || _store.MayHaveGarbage;
             _isIdle = !_busy && _taker.IsIdle && _sender.IsIdle && !_receiver.IsUnderWay;
-            _mayTake = _asked is null && _finished is null && _taker.MayBegin;
+            _mayTake = _requested is null && _finished is null && _taker.MayBegin;
             _isTaking = isTaking;
             _hasFailed = _taker.HasFailed;
             _mayRewrite = _taker.MayRewrite;
@@ -236,7 +236,7 @@ internal sealed class SnapshotCoordinator : IDisposable
     /// </summary>
     public void Dispose()
     {
-        _asked?.State.Dispose();
+        _requested?.State.Dispose();
         _finished?.Dispose();
         _taker.Dispose();
         _sender.Dispose();
@@ -270,13 +270,13 @@ internal sealed class SnapshotCoordinator : IDisposable
     {
         lock (_gate)
         {
-            if (_asked is not { } asked)
+            if (_requested is not { } asked)
             {
                 return false;
             }
 
             _taker.Begin(asked.State, asked.Metadata);
-            _asked = null;
+            _requested = null;
             return true;
         }
     }
@@ -313,7 +313,7 @@ internal sealed class SnapshotCoordinator : IDisposable
         }
     }
 
-    private void Do(Action change)
+    private void Enqueue(Action change)
     {
         lock (_gate)
         {

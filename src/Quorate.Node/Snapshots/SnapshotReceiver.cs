@@ -30,10 +30,10 @@ internal sealed class SnapshotReceiver(
     private TransferId _completed;
     private NodeId _from;
     private int _quietTicks;
-    private bool _giveUp;
+    private bool _hasTimedOut;
 
     /// <summary>Whether there is work to do.</summary>
-    public bool HasWork => _waiting.Count > 0 || _giveUp;
+    public bool HasWork => _waiting.Count > 0 || _hasTimedOut;
 
     /// <summary>Whether a snapshot is being received.</summary>
     public bool IsUnderWay => _import is not null;
@@ -50,16 +50,16 @@ internal sealed class SnapshotReceiver(
     public void Tick()
     {
         _quietTicks++;
-        _giveUp = _import is not null
+        _hasTimedOut = _import is not null
             && _quietTicks >= TransferPatience.Ticks(options, GiveUpElections, _import.Length);
     }
 
     public void Step()
     {
-        if (_giveUp)
+        if (_hasTimedOut)
         {
-            _giveUp = false;
-            Drop();
+            _hasTimedOut = false;
+            CloseImport();
         }
 
         if (!_waiting.TryDequeue(out var chunk))
@@ -69,7 +69,7 @@ internal sealed class SnapshotReceiver(
 
         try
         {
-            Take(chunk);
+            HandleChunk(chunk);
         }
         catch (DiskFullException full)
         {
@@ -91,9 +91,9 @@ internal sealed class SnapshotReceiver(
     }
 
     /// <summary>Aborts the transfer in progress.</summary>
-    public void Dispose() => Drop();
+    public void Dispose() => CloseImport();
 
-    private void Take(ReceivedChunk chunk)
+    private void HandleChunk(ReceivedChunk chunk)
     {
         if (chunk.Transfer == _completed)
         {
@@ -135,7 +135,7 @@ internal sealed class SnapshotReceiver(
             return false;
         }
 
-        Drop();
+        CloseImport();
         freeSpace?.Invoke(chunk.Total);
         _import = new CheckpointImport(store.StateOptions);
         _metadata = metadata;
@@ -150,18 +150,18 @@ internal sealed class SnapshotReceiver(
         store.Save(metadata, _import!.Complete());
         facts.SnapshotReceived(metadata, _import.Length);
         _completed = last.Transfer;
-        Drop();
+        CloseImport();
         inbox.Post(new NodeInput.SnapshotReceived(metadata));
         link.Send(last.From, new SnapshotAck(last.Transfer, (ulong)last.Total, SnapshotAckStatus.Complete));
     }
 
     private void Reject(ReceivedChunk chunk)
     {
-        Drop();
+        CloseImport();
         link.Send(chunk.From, new SnapshotAck(chunk.Transfer, 0, SnapshotAckStatus.Rejected));
     }
 
-    private void Drop()
+    private void CloseImport()
     {
         _import?.Dispose();
         _import = null;

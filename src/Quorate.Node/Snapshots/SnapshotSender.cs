@@ -9,7 +9,7 @@ namespace Quorate.Node;
 /// acknowledged chunk. It aborts a transfer that makes no progress for too long.
 /// </summary>
 internal sealed class SnapshotSender(
-    CheckpointStore store, MemberOptions options, ISnapshotLink link, Inbox inbox, Action damaged)
+    CheckpointStore store, MemberOptions options, ISnapshotLink link, Inbox inbox, Action requestCheckpoint)
     : IDisposable
 {
     private const int GiveUpElections = 5;
@@ -109,7 +109,7 @@ internal sealed class SnapshotSender(
             // repair requests its own checkpoint later, once a checkpoint can fix the damage.
             if (!store.Segments.Damaged.Any(file => file.Path == fault.Path))
             {
-                damaged();
+                requestCheckpoint();
             }
         }
     }
@@ -230,6 +230,7 @@ internal sealed class SnapshotSender(
             }
             else if (IsProbing)
             {
+                // The probe has arrived but the chunks before it have not, so they are lost and must be sent again.
                 Sent = Acknowledged;
             }
 

@@ -68,6 +68,8 @@ internal sealed class SnapshotSource(StoredState stored, int stepBytes) : IBuffe
 
     Span<byte> IBufferWriter<byte>.GetSpan(int sizeHint) => Reserve(sizeHint).Span;
 
+    // Returns the window's free part. A full window first drops its acknowledged bytes, and grows if that frees too
+    // little.
     private Memory<byte> Reserve(int bytes)
     {
         if (_window.Length - _count <= bytes)

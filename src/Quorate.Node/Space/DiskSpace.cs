@@ -43,9 +43,9 @@ internal sealed class DiskSpace(
     private (long WalBytes, FloorTable Floors, ulong Applied, DiskPressure Pressure)? _requested;
     private long _headroomBytes = long.MaxValue;
     private long _resizeTick;
-    private long _walFlowedTick;
+    private long _walUnstalledTick;
     private bool _isCheckpointing;
-    private bool _isExhausted;
+    private bool _isCheckpointOutOfSpace;
     private volatile DiskUsage? _usage;
     private volatile bool _isShort;
     private volatile bool _hasReserve = true;
@@ -140,7 +140,7 @@ internal sealed class DiskSpace(
     public void OnCheckpointEnded()
     {
         _isCheckpointing = false;
-        _isExhausted = false;
+        _isCheckpointOutOfSpace = false;
         _measured = null;
         _resizeTick = 0;
     }
@@ -152,7 +152,7 @@ internal sealed class DiskSpace(
     public bool OnCheckpointOutOfSpace()
     {
         _isCheckpointing = measure is not null && ReleaseBallast();
-        _isExhausted = !_isCheckpointing;
+        _isCheckpointOutOfSpace = !_isCheckpointing;
         Update();
         return _isCheckpointing;
     }
@@ -217,13 +217,13 @@ internal sealed class DiskSpace(
         Pressure = ComputePressure(isStalled);
         if (!isStalled)
         {
-            _walFlowedTick = Now;
+            _walUnstalledTick = Now;
         }
 
         // A checkpoint normally has priority for the free space, because completing it lets the WAL reuse old files.
         // But if the WAL stays stalled for lack of space, the WAL gets all of it. The blocked entries may be the very
         // deletes and compactions that would free more space.
-        var isWalFirst = !HasWalDisk && !_isCheckpointing && Now - _walFlowedTick > 2 * _options.HeartbeatTicks;
+        var isWalFirst = !HasWalDisk && !_isCheckpointing && Now - _walUnstalledTick > 2 * _options.HeartbeatTicks;
         var spare = disk.FreeBytes - pending - (_valueFileBytes / 4);
         if (isWalFirst)
         {
@@ -244,7 +244,7 @@ internal sealed class DiskSpace(
 
     private DiskPressure ComputePressure(bool isWalStalled)
     {
-        if (isWalStalled || _isExhausted)
+        if (isWalStalled || _isCheckpointOutOfSpace)
         {
             return DiskPressure.Full;
         }
@@ -262,7 +262,7 @@ internal sealed class DiskSpace(
             growthBytesMax = HasWalDisk ? long.MaxValue : availableBytes;
         }
 
-        wal.Limit(growthBytesMax, shedsPrepared: _isExhausted && !HasWalDisk);
+        wal.Limit(growthBytesMax, shedsPrepared: _isCheckpointOutOfSpace && !HasWalDisk);
     }
 
     // Returns the size for the ballast, the placeholder file that reserves disk space for one checkpoint. That space

@@ -68,7 +68,7 @@ internal sealed class MemoryMonitor(MemberOptions options, long? limitBytes, ILo
             return;
         }
 
-        // "High" only logs a warning, and "short" stops puts. Each ends at a lower level (Relief) than it begins. The
+        // "High" only logs a warning, and "short" stops puts. Each ends at a lower level than it begins. The
         // extended threshold lets a put through after a large delete, whose tombstones only a later write can free.
         var usual = ComputeUsualAlarmBytes(limit);
         var wasHigh = _isHigh;
@@ -77,7 +77,7 @@ internal sealed class MemoryMonitor(MemberOptions options, long? limitBytes, ILo
         // Segments take memory only in an in-memory store. Any other store can free memory by flushing values to disk.
         var adjustment = options.InMemory ? store.SegmentBytes : -EstimateFlushableBytes(store);
         _usedBytes = store.NativeBytes + tableBytes + adjustment;
-        var isHistoryFreed = isCompacted && retainedBytes < usual - Relief(usual);
+        var isHistoryFreed = isCompacted && retainedBytes < usual - ClearLevelOf(usual);
         _extendedBytes = ComputeExtendedBytes(store, isHistoryFreed, usual, tableBytes);
         _isHigh = Exceeds(usual / 100 * WarningPercent, wasHigh);
         IsShort = _usedBytes >= _extendedBytes && Exceeds(usual, wasShort);
@@ -115,7 +115,7 @@ internal sealed class MemoryMonitor(MemberOptions options, long? limitBytes, ILo
         }
     }
 
-    private static long Relief(long threshold) => threshold / 100 * ReliefPercent;
+    private static long ClearLevelOf(long threshold) => threshold / 100 * ReliefPercent;
 
     // Estimates how much memory a checkpoint will free. A checkpoint frees unflushed values but not their keys. The
     // estimate assumes that values make up the same share of the unflushed bytes as of the whole store.
@@ -140,10 +140,11 @@ internal sealed class MemoryMonitor(MemberOptions options, long? limitBytes, ILo
     // just above the current usage, which lets a put through.
     private long ComputeExtendedBytes(StateMachineStats store, bool isCompacted, long usual, long tableBytes)
     {
-        var extended = _usedBytes + usual - Relief(usual);
+        var extended = _usedBytes + usual - ClearLevelOf(usual);
         var liveBytes = tableBytes + ((double)(_usedBytes - tableBytes) * store.Keys / Math.Max(1, store.IndexedKeys));
-        return isCompacted && liveBytes < Relief(usual) ? extended : Math.Min(_extendedBytes, extended);
+        return isCompacted && liveBytes < ClearLevelOf(usual) ? extended : Math.Min(_extendedBytes, extended);
     }
 
-    private bool Exceeds(long threshold, bool didBefore) => _usedBytes >= (didBefore ? Relief(threshold) : threshold);
+    private bool Exceeds(long threshold, bool didBefore) =>
+        _usedBytes >= (didBefore ? ClearLevelOf(threshold) : threshold);
 }

@@ -26,7 +26,8 @@ internal sealed class SpaceExecutor(GroupContext context, ILogger logger)
     /// <summary>Proposes the actions, and returns those that it did not have to skip.</summary>
     public List<SpaceAction> Run(List<SpaceAction> actions, ReadView view, Queue<ProposalRequest> proposals)
     {
-        // A prefix that keeps waiting for history to expire must not flood the log.
+        // An action is skipped while an earlier one of its kind is in flight. Early compactions of a prefix are also
+        // spaced out, because a prefix that keeps waiting for history to expire must not flood the log.
         var now = context.Clock.Now;
         var isCompacting = IsCompacting;
         var isAlarming = _alarms.Any;

@@ -59,6 +59,7 @@ internal static class SpacePolicy
             actions.AddRange(ForAlarms(usage));
         }
 
+        // No history is discarded while a corruption alarm stops writes.
         actions.RemoveAll(action => action is Compact && root.Tables.Alarms.StopsWrites);
         return actions;
     }
@@ -84,6 +85,8 @@ internal static class SpacePolicy
     {
         var shares = budget.Of(write.Resource);
         var account = AccountOf(budget, write);
+
+        // The write waits if a compaction can free enough space for it.
         if (write.Bytes <= shares.ReachableBytesOf(account))
         {
             return SpaceVerdict.Wait;
@@ -154,11 +157,11 @@ internal static class SpacePolicy
         }
 
         var amount = new HistoryAmount(Least: need, Most: need + (quota / StepShare));
-        return Relieve(budget, amount, new Shortage(Resource.Quota, usage.SmallestQuota));
+        return CompactLargestSurplus(budget, amount, new Shortage(Resource.Quota, usage.SmallestQuota));
     }
 
     // Chooses the compaction that makes room for a write in its account, which is a prefix with its own share of the
-    // space. Returns null if the write fits or will be rejected. Relieve may discard the history of other keys.
+    // space. Returns null if the write fits or will be rejected. It may discard the history of other keys.
     private static Compact? ForWriteOverShare(SpaceBudget budget, SpaceRequest write, int account)
     {
         var shares = budget.Of(write.Resource);
@@ -179,7 +182,7 @@ internal static class SpacePolicy
         if (Admit(budget, write) == SpaceVerdict.Wait)
         {
             var amount = new HistoryAmount(Least: need, Most: need + (shares.Capacity / StepShare));
-            return Relieve(budget, amount, cause);
+            return CompactLargestSurplus(budget, amount, cause);
         }
 
         return null;
@@ -206,7 +209,7 @@ internal static class SpacePolicy
         if (usage is { Leads: true, Asking: { } asking } && budget.Storage.FreeableBytes > 0)
         {
             var amount = new HistoryAmount(Least: 1, Most: budget.Storage.FreeableBytes / RequestedShare);
-            yield return Relieve(budget, amount, new Shortage(Resource: null, asking));
+            yield return CompactLargestSurplus(budget, amount, new Shortage(Resource: null, asking));
         }
     }
 
@@ -228,12 +231,12 @@ internal static class SpacePolicy
         {
             DeletedMax = use.CanWait ? SmallPartOf(Math.Min(history, live)) : null,
         };
-        return Relieve(budget, amount, new(use.Resource, member));
+        return CompactLargestSurplus(budget, amount, new(use.Resource, member));
     }
 
     // The prefix that holds the most history beyond its guaranteed space pays. If none does, all keys do. For a mere
     // precaution, a prefix that holds most of the history also pays: a compaction of all keys would cost it as much.
-    private static Compact Relieve(SpaceBudget budget, HistoryAmount amount, Shortage cause)
+    private static Compact CompactLargestSurplus(SpaceBudget budget, HistoryAmount amount, Shortage cause)
     {
         var shares = budget.Of(cause.Resource ?? Resource.Quota);
         var (account, surplus) = LimitedAccounts(budget)
@@ -263,12 +266,12 @@ internal static class SpacePolicy
     private static Compact CompactEarly(SpaceBudget budget, int account, HistoryAmount amount, Shortage cause)
     {
         var compacted = CanCompactPrefix(budget) ? account : Unlimited;
-        var upTo = UpTo(budget.Root, overridesPins: amount.Least > 0);
+        var upTo = CompactionLimit(budget.Root, overridesPins: amount.Least > 0);
         var countsValues = budget.Of(cause.Resource ?? Resource.Quota).CountsValues;
         return new(compacted, upTo, amount with { CountsValues = countsValues }, cause);
     }
 
-    private static long UpTo(StoreRoot root, bool overridesPins)
+    private static long CompactionLimit(StoreRoot root, bool overridesPins)
     {
         if (overridesPins)
         {
@@ -287,8 +290,8 @@ internal static class SpacePolicy
         var budget = usage.Budget;
         var root = budget.Root;
         var limits = budget.Limits;
-        var upToPins = Math.Min(usage.ExpiredRevision, UpTo(root, overridesPins: false));
-        var pastPins = Math.Min(usage.ExpiredRevision, UpTo(root, overridesPins: true));
+        var upToPins = Math.Min(usage.ExpiredRevision, CompactionLimit(root, overridesPins: false));
+        var pastPins = Math.Min(usage.ExpiredRevision, CompactionLimit(root, overridesPins: true));
         SpaceShares[] resources = [budget.Storage, budget.Memory];
         var longHistoryBytes = SmallPartOf(Math.Min(limits.QuotaBytes, limits.MemoryBytes));
         var excess = root.CompactableBytes - longHistoryBytes;

@@ -53,7 +53,7 @@ internal static class NodeStarter
             directory.RequireWalVolume();
             BootstrapAgainIfUnused(options, seams, directory);
             UnnamedRestore.Adopt(options, directory);
-            Expect(options, directory);
+            RequireSameNameAndToken(options, directory);
             directory.ClaimWalVolume();
             RejectForcedSplit(options, directory);
             Migrate(options, seams, directory);
@@ -66,6 +66,7 @@ internal static class NodeStarter
         }
     }
 
+    // Upgrades a directory that an older release wrote.
     private static void Migrate(MemberOptions options, MemberSeams seams, DataDirectory directory)
     {
         if (directory.NeedsMigration)
@@ -215,7 +216,7 @@ internal static class NodeStarter
 
     // Throws if the configured member name or cluster token differs from the one in the data directory. The initial
     // member list is not compared, because members and addresses can change after bootstrap.
-    private static void Expect(MemberOptions options, DataDirectory directory)
+    private static void RequireSameNameAndToken(MemberOptions options, DataDirectory directory)
     {
         var identity = directory.Identity;
         if (!options.NameIsAssumed && !identity.IsNamed(options.Name))
@@ -364,7 +365,7 @@ internal static class NodeStarter
 
                     (machine, metadata) = recovery.Load();
                 });
-            RequireFit(directory, read!.FirstGroup, store!.Snapshots, metadata);
+            RequireLogContinuesSnapshot(directory, read!.FirstGroup, store!.Snapshots, metadata);
 
             // The directory has passed all checks, so it may be changed now.
             store.Snapshots.RemoveUnfinished();
@@ -427,7 +428,7 @@ internal static class NodeStarter
             new StateRecovery(new CheckpointStore(snapshots, stateOptions, valueCacheBytes: 0), stepBytes).Load();
         try
         {
-            RequireFit(directory, log.Recovered, snapshots, metadata);
+            RequireLogContinuesSnapshot(directory, log.Recovered, snapshots, metadata);
             return (machine, metadata);
         }
         catch (DamageException)
@@ -437,7 +438,7 @@ internal static class NodeStarter
         }
     }
 
-    private static void RequireFit(
+    private static void RequireLogContinuesSnapshot(
         DataDirectory directory, WalRecovered log, SnapshotDirectory snapshots, SnapshotMetadata? loaded)
     {
         try

@@ -77,14 +77,14 @@ internal sealed partial class SegmentFile
         else if (Link?.Map.Encode(id) is { } map)
         {
             var path = SegmentLink.MapPathOf(file.Path);
-            if (!Holds(path, map))
+            if (!SeemsIntact(path, map))
             {
                 _ = IndexDamaged(0, $"{Path.GetFileName(path)} is missing or damaged");
             }
         }
     }
 
-    private bool Holds(string path, byte[] content)
+    private bool SeemsIntact(string path, byte[] content)
     {
         try
         {

@@ -17,7 +17,7 @@ internal sealed class TransactionExpirer(MemberTime time) : IProposalWaiter
     private const int ForgottenMax = 4096;
 
     private readonly EntryAges _ages = new();
-    private int _underWay;
+    private int _inFlight;
     private long _nextMs;
 
     /// <summary>Returns the encoded expiry commands to propose now; empty if this member is not the leader.</summary>
@@ -34,15 +34,15 @@ internal sealed class TransactionExpirer(MemberTime time) : IProposalWaiter
         var now = time.NowMs;
         _nextMs = now + IntervalMs;
         _ages.Record(view.Applied.Index, now);
-        byte[][] due = leads && Volatile.Read(ref _underWay) == 0
+        byte[][] due = leads && Volatile.Read(ref _inFlight) == 0
             ? [.. FindDue(view, now).Select(CommandCodec.ToBytes)]
             : [];
-        Interlocked.Add(ref _underWay, due.Length);
+        Interlocked.Add(ref _inFlight, due.Length);
         return due;
     }
 
     /// <inheritdoc/>
-    public void Completed(in ProposeOutcome outcome) => Interlocked.Decrement(ref _underWay);
+    public void Completed(in ProposeOutcome outcome) => Interlocked.Decrement(ref _inFlight);
 
     private IEnumerable<Command> FindDue(ReadView view, long now)
     {

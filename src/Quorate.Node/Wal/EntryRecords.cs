@@ -93,6 +93,7 @@ internal sealed class EntryRecords
     /// </summary>
     public void Align()
     {
+        // Either the snapshot is past all stored entries, or it has replaced a log that reached further.
         if (_core.First > _last.Next)
         {
             _arena.TruncateFrom(LogIndex.Zero.Next);

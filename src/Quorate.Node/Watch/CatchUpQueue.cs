@@ -82,7 +82,7 @@ internal sealed class OwnerState
     /// The iteration of the watch delivery loop that will register this stream's newest watcher. A progress request for
     /// the whole stream is deferred until then. Guarded by the <c>WatchHub</c> lock.
     /// </summary>
-    public long NewestJoinsIn { get; set; }
+    public long NewestWatcherStep { get; set; }
 
     /// <summary>How many of this stream's watchers need to catch up.</summary>
     public int Behind { get; set; }

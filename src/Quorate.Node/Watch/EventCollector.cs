@@ -68,13 +68,13 @@ internal sealed class EventCollector(int bytesMax)
             deliveries += _matches.Count;
             foreach (var watcher in _matches)
             {
-                if (watcher.Found is null)
+                if (watcher.Collected is null)
                 {
                     recipients.Add(watcher);
                 }
 
                 watcher.Collect(change);
-                cold = Math.Max(cold, watcher.FoundCold);
+                cold = Math.Max(cold, watcher.CollectedDiskReads);
             }
         }
 
@@ -103,14 +103,14 @@ internal sealed class EventCollector(int bytesMax)
             if (changes.Revision != revision)
             {
                 // Once a limit is reached, stop before the next revision.
-                var isBatchFull = watcher.FoundBytes >= bytesMax || watcher.FoundCold >= ColdEventsMax;
+                var isBatchFull = watcher.CollectedBytes >= bytesMax || watcher.CollectedDiskReads >= ColdEventsMax;
                 if (isBatchFull || (changes.ReadsLog && initialBudget - budget >= 4 * WorkMax))
                 {
                     return changes.Revision;
                 }
 
                 revision = changes.Revision;
-                eventsBeforeRevision = watcher.Found?.Count ?? 0;
+                eventsBeforeRevision = watcher.Collected?.Count ?? 0;
             }
 
             budget--;
@@ -127,7 +127,8 @@ internal sealed class EventCollector(int bytesMax)
                 if (allowance < 0)
                 {
                     // Drop the events of the unfinished revision, which will be read again as a whole.
-                    watcher.Found?.RemoveRange(eventsBeforeRevision, watcher.Found.Count - eventsBeforeRevision);
+                    watcher.Collected?.RemoveRange(
+                        eventsBeforeRevision, watcher.Collected.Count - eventsBeforeRevision);
                     watcher.IsSparse = true;
                     return revision;
                 }

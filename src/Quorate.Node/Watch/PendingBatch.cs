@@ -51,7 +51,7 @@ internal sealed class PendingBatch(Watcher watcher, List<WatchEvent> events, lon
             for (; _loaded < events.Count && eventsMax > 0; _loaded++)
             {
                 // Only the events that need a disk read count toward the limit.
-                if (events[_loaded].IsColdFor(watcher))
+                if (events[_loaded].NeedsDiskReadFor(watcher))
                 {
                     eventsMax--;
                 }

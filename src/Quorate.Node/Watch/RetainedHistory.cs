@@ -31,6 +31,8 @@ internal sealed class RetainedHistory(Action<ReadView> release)
     public (ReadView View, long Oldest)? Find(ReadView latest, long from, WatchQuery? keys = null)
     {
         var compact = keys?.FloorIn(latest) ?? latest.CompactRevision.Value;
+
+        // Prefer a retained view even at the compact revision, because it may still have the versions before it.
         if (from <= compact)
         {
             foreach (var (view, _) in _views)

@@ -54,6 +54,7 @@ internal sealed class WatchDispatcher(int batchBytesMax, Action<Watcher> remove,
     /// </summary>
     public void Add(Watcher watcher, long addedAt)
     {
+        // An empty group needs no earlier revision, so it can skip ahead.
         if (_synced.Watchers.Count == 0)
         {
             _synced.Next = Math.Max(_synced.Next, addedAt + 1);
@@ -66,7 +67,7 @@ internal sealed class WatchDispatcher(int batchBytesMax, Action<Watcher> remove,
             return;
         }
 
-        Place(watcher);
+        AssignToGroupOrQueue(watcher);
     }
 
     /// <summary>Removes a watcher from its group or the catch-up queue, and drops its pending events.</summary>
@@ -99,7 +100,7 @@ internal sealed class WatchDispatcher(int batchBytesMax, Action<Watcher> remove,
             if (!isDelivered)
             {
                 Remove(watcher);
-                Requeue(watcher);
+                RequeueOrCancel(watcher);
                 return;
             }
 
@@ -113,7 +114,7 @@ internal sealed class WatchDispatcher(int batchBytesMax, Action<Watcher> remove,
             // A watcher without an index belongs to no group, because it was waiting for these batches.
             if (watcher.Index is null)
             {
-                Place(watcher);
+                AssignToGroupOrQueue(watcher);
             }
             else if (watcher.Index == _synced.Watchers)
             {
@@ -169,7 +170,7 @@ internal sealed class WatchDispatcher(int batchBytesMax, Action<Watcher> remove,
             // Handle each watcher separately, because one that starts at a future revision may have missed nothing.
             var missed = _synced.Next;
             _synced.Next = last + 1;
-            Disband(_synced, missed);
+            ReassignWatchers(_synced, missed);
         }
 
         return true;
@@ -203,7 +204,7 @@ internal sealed class WatchDispatcher(int batchBytesMax, Action<Watcher> remove,
         var hasAdvanced = TryAdvance(_scan, latest, last: _synced.Next - 1);
         if (!hasAdvanced || _scan.Next == _synced.Next)
         {
-            Disband(_scan, _scan.Next);
+            ReassignWatchers(_scan, _scan.Next);
         }
 
         return true;
@@ -223,6 +224,8 @@ internal sealed class WatchDispatcher(int batchBytesMax, Action<Watcher> remove,
         group.Next = _collector.Collect(changes, Math.Min(last, view.Revision.Value), group.Watchers, recipients);
         foreach (var watcher in recipients)
         {
+            // A watcher leaves the group if too many of its events are pending, or if they cannot be delivered.
+            // OnLoaded assigns the former again once its pending events are delivered.
             if (TryDefer(watcher, view, group.Next))
             {
                 if (IsBacklogged(watcher))
@@ -230,10 +233,10 @@ internal sealed class WatchDispatcher(int batchBytesMax, Action<Watcher> remove,
                     group.Watchers.Remove(watcher);
                 }
             }
-            else if (!TryDeliver(watcher, watcher.TakeFound(), group.Next))
+            else if (!TryDeliver(watcher, watcher.TakeCollected(), group.Next))
             {
                 group.Watchers.Remove(watcher);
-                Requeue(watcher);
+                RequeueOrCancel(watcher);
             }
         }
 
@@ -244,19 +247,19 @@ internal sealed class WatchDispatcher(int batchBytesMax, Action<Watcher> remove,
     // they can be delivered at once.
     private bool TryDefer(Watcher watcher, ReadView view, long next)
     {
-        var isCold = watcher.FoundCold > 0;
-        var mustWait = isCold || watcher.Pending is not null;
-        if (!mustWait || watcher.Found is not { Count: > 0 })
+        var needsDiskRead = watcher.CollectedDiskReads > 0;
+        var mustWait = needsDiskRead || watcher.Pending is not null;
+        if (!mustWait || watcher.Collected is not { Count: > 0 })
         {
             return false;
         }
 
-        var batch = new PendingBatch(watcher, watcher.TakeFound()!, next) { IsReady = !isCold };
+        var batch = new PendingBatch(watcher, watcher.TakeCollected()!, next) { IsReady = !needsDiskRead };
         watcher.Pending ??= [];
         watcher.Pending.Add(batch);
         watcher.Next = next;
         SetBehind(watcher, isBehind: true);
-        if (isCold)
+        if (needsDiskRead)
         {
             watcher.OwnerState.IsLoading |= batch.IsCatchUp;
             loader.Add(batch, view);
@@ -268,12 +271,12 @@ internal sealed class WatchDispatcher(int batchBytesMax, Action<Watcher> remove,
     private bool IsBacklogged(Watcher watcher) => watcher.HasOverflowed || watcher.Pending!.Count >= PendingBatchesMax
         || watcher.Pending.Sum(static batch => batch.Bytes) >= batchBytesMax;
 
-    private void Disband(WatcherGroup group, long position)
+    private void ReassignWatchers(WatcherGroup group, long position)
     {
         foreach (var watcher in group.Watchers.TakeAll())
         {
             watcher.Next = Math.Max(watcher.Next, position);
-            Place(watcher);
+            AssignToGroupOrQueue(watcher);
         }
     }
 
@@ -301,14 +304,16 @@ internal sealed class WatchDispatcher(int batchBytesMax, Action<Watcher> remove,
         }
 
         var next = _collector.Collect(changes, Math.Min(_synced.Next - 1, view.Revision.Value), watcher, ref budget);
-        if (TryDefer(watcher, view, next) || TryDeliver(watcher, watcher.TakeFound(), next))
+        var isDeferred = TryDefer(watcher, view, next);
+        var isDelivered = !isDeferred && TryDeliver(watcher, watcher.TakeCollected(), next);
+        if (isDeferred || isDelivered)
         {
             watcher.Next = next;
-            Place(watcher);
+            AssignToGroupOrQueue(watcher);
         }
         else
         {
-            Requeue(watcher);
+            RequeueOrCancel(watcher);
         }
     }
 
@@ -349,6 +354,8 @@ internal sealed class WatchDispatcher(int batchBytesMax, Action<Watcher> remove,
     private void JoinScan(Watcher watcher)
     {
         watcher.IsSparse = false;
+
+        // Join the running scan unless it has passed the watcher's next revision. Otherwise wait for the next scan.
         if (_scan.Watchers.Count > 0 && watcher.Next >= _scan.Next)
         {
             _scan.Watchers.Add(watcher);
@@ -429,7 +436,7 @@ internal sealed class WatchDispatcher(int batchBytesMax, Action<Watcher> remove,
     }
 
     // Adds an unassigned watcher to the synced group if it is up to date, and otherwise to the catch-up queue.
-    private void Place(Watcher watcher)
+    private void AssignToGroupOrQueue(Watcher watcher)
     {
         var isCurrent = watcher.Next >= _synced.Next;
         SetBehind(watcher, isBehind: !isCurrent || watcher.Pending is not null);
@@ -465,7 +472,7 @@ internal sealed class WatchDispatcher(int batchBytesMax, Action<Watcher> remove,
         }
     }
 
-    private void Requeue(Watcher watcher)
+    private void RequeueOrCancel(Watcher watcher)
     {
         if (watcher.Failure is { } failure)
         {
@@ -477,7 +484,7 @@ internal sealed class WatchDispatcher(int batchBytesMax, Action<Watcher> remove,
         }
         else
         {
-            Place(watcher);
+            AssignToGroupOrQueue(watcher);
         }
     }
 

@@ -71,7 +71,7 @@ public sealed class WatchEvent
     internal long SizeFor(Watcher watcher) => watcher.Query.WithBefore ? Size : SizeWithoutBefore;
 
     /// <summary>Whether the watcher needs a value that <see cref="LoadFor"/> must first read from disk.</summary>
-    internal bool IsColdFor(Watcher watcher) =>
+    internal bool NeedsDiskReadFor(Watcher watcher) =>
         _cold is not null || (_coldBefore is not null && watcher.Query.WithBefore);
 
     /// <summary>

@@ -167,8 +167,8 @@ public sealed class WatchHub
             }
 
             using var view = _openView();
-            var question = new ProgressRequest(owner, watchers, about, view.Revision.Value);
-            Request(() => _progressRequests.Enqueue(question));
+            var request = new ProgressRequest(owner, watchers, about, view.Revision.Value);
+            Request(() => _progressRequests.Enqueue(request));
         }
 
         Signal?.Invoke();
@@ -239,7 +239,7 @@ public sealed class WatchHub
             }
 
             owner.Watchers++;
-            owner.NewestJoinsIn = _steps + 1;
+            owner.NewestWatcherStep = _steps + 1;
             var oldestAllowed = watcher.Query.FloorIn(view);
             watcher.OwnerState = owner;
             watcher.OldestAllowed = oldestAllowed;
@@ -373,18 +373,18 @@ public sealed class WatchHub
     private void ServeProgressRequests()
     {
         var next = _dispatcher.Next;
-        while (_progressRequests.TryPeek(out var question) && question.At < next)
+        while (_progressRequests.TryPeek(out var request) && request.At < next)
         {
             _progressRequests.Dequeue();
-            if (question.Watchers.All(watcher => !watcher.IsBehind && watcher.Query.From < next))
+            if (request.Watchers.All(watcher => !watcher.IsBehind && watcher.Query.From < next))
             {
-                SendProgress(question, new Revision(next - 1));
+                SendProgress(request, new Revision(next - 1));
             }
-            else if (question.Watchers.FirstOrDefault(static watcher => watcher.IsBehind)?.Pending
+            else if (request.Watchers.FirstOrDefault(static watcher => watcher.IsBehind)?.Pending
                 is [.., { AfterDelivery.Count: < DeferredRequestsMax } newest])
             {
                 // The lagging watcher waits for a disk read, so try again afterwards. Any other request is dropped.
-                newest.AfterDelivery.Add(() => _progressRequests.Enqueue(question));
+                newest.AfterDelivery.Add(() => _progressRequests.Enqueue(request));
             }
         }
     }
@@ -392,25 +392,25 @@ public sealed class WatchHub
     // Answers a progress request with the revision that delivery has reached. A notification for a whole stream
     // promises that all of its watchers have reached that revision. Check and send under one lock, so that a new
     // watcher, which may be behind, cannot be added in between.
-    private void SendProgress(ProgressRequest question, Revision reached)
+    private void SendProgress(ProgressRequest request, Revision reached)
     {
         lock (_gate)
         {
-            if (!_owners.TryGetValue(question.Owner, out var owner))
+            if (!_owners.TryGetValue(request.Owner, out var owner))
             {
                 return;
             }
 
             // A watcher that delivery has not seen yet may be behind, so a request for its stream waits for the next
             // step.
-            var isForWholeStream = question.About is null;
-            if (isForWholeStream && owner.NewestJoinsIn > _steps)
+            var isForWholeStream = request.About is null;
+            if (isForWholeStream && owner.NewestWatcherStep > _steps)
             {
-                Request(() => _progressRequests.Enqueue(question));
+                Request(() => _progressRequests.Enqueue(request));
             }
-            else if (question.About is { } watcher ? watcher.IsActive : owner.Behind == 0)
+            else if (request.About is { } watcher ? watcher.IsActive : owner.Behind == 0)
             {
-                question.Owner.Reached(question.About, reached);
+                request.Owner.Reached(request.About, reached);
             }
         }
     }

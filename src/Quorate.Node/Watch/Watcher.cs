@@ -81,13 +81,13 @@ public sealed class Watcher(WatchQuery query, IWatchOwner owner)
     /// <summary>
     /// The events collected for this watcher and not yet delivered or queued; null if there are none.
     /// </summary>
-    internal List<WatchEvent>? Found { get; private set; }
+    internal List<WatchEvent>? Collected { get; private set; }
 
-    /// <summary>Roughly how much memory <see cref="Found"/> takes.</summary>
-    internal long FoundBytes { get; private set; }
+    /// <summary>Roughly how much memory <see cref="Collected"/> takes.</summary>
+    internal long CollectedBytes { get; private set; }
 
     /// <summary>
-    /// The limit on <c>FoundBytes</c>. Above it, no more events are collected, even in the middle of a revision.
+    /// The limit on <c>CollectedBytes</c>. Above it, no more events are collected, even in the middle of a revision.
     /// </summary>
     internal long FoundBytesMax { get; init; } = long.MaxValue;
 
@@ -105,25 +105,25 @@ public sealed class Watcher(WatchQuery query, IWatchOwner owner)
     /// <summary>The event batches that wait for values from disk, oldest first; null if there are none.</summary>
     internal List<PendingBatch>? Pending { get; set; }
 
-    /// <summary>How many events in <see cref="Found"/> need a value from disk.</summary>
-    internal int FoundCold { get; private set; }
+    /// <summary>How many events in <see cref="Collected"/> need a value from disk.</summary>
+    internal int CollectedDiskReads { get; private set; }
 
-    /// <summary>Adds an event to <see cref="Found"/>.</summary>
+    /// <summary>Adds an event to <see cref="Collected"/>.</summary>
     internal void Collect(WatchEvent change)
     {
-        (Found ??= []).Add(change);
-        FoundBytes += change.SizeFor(this);
-        FoundCold += change.IsColdFor(this) ? 1 : 0;
-        HasOverflowed = FoundBytes > FoundBytesMax;
+        (Collected ??= []).Add(change);
+        CollectedBytes += change.SizeFor(this);
+        CollectedDiskReads += change.NeedsDiskReadFor(this) ? 1 : 0;
+        HasOverflowed = CollectedBytes > FoundBytesMax;
     }
 
-    /// <summary>Returns and clears <see cref="Found"/>.</summary>
-    internal List<WatchEvent>? TakeFound()
+    /// <summary>Returns and clears <see cref="Collected"/>.</summary>
+    internal List<WatchEvent>? TakeCollected()
     {
-        var found = Found;
-        Found = null;
-        FoundBytes = 0;
-        FoundCold = 0;
+        var found = Collected;
+        Collected = null;
+        CollectedBytes = 0;
+        CollectedDiskReads = 0;
         return found;
     }
 }

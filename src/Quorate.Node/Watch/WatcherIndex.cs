@@ -30,7 +30,7 @@ internal sealed class WatcherIndex
         watcher.Index = this;
         watcher.IndexSlot = node.Watchers.Count;
         node.Watchers.Add(watcher);
-        node.IdleBefore = 0;
+        node.FirstNeededRevision = 0;
         Count++;
     }
 
@@ -71,6 +71,9 @@ internal sealed class WatcherIndex
     private static int Find(Node? node, ReadOnlySpan<byte> key, bool isDelete, long revision, List<Watcher> found)
     {
         var visited = 0;
+
+        // Skip a subtree whose ranges all end at or before the key. If the key is before a node's range, only the left
+        // subtree can match.
         while (node is not null && IsBelow(key, node.HighestEnd))
         {
             visited++;
@@ -81,7 +84,7 @@ internal sealed class WatcherIndex
             }
 
             visited += Find(node.Left, key, isDelete, revision, found);
-            if (revision >= node.IdleBefore && node.Query.Accepts(isDelete) && IsBelow(key, node.End))
+            if (revision >= node.FirstNeededRevision && node.Query.Accepts(isDelete) && IsBelow(key, node.End))
             {
                 node.AddStarted(revision, found);
             }
@@ -219,16 +222,16 @@ internal sealed class WatcherIndex
         public List<Watcher> Watchers { get; } = new(capacity: 1);
 
         /// <summary>No watcher in this tree node needs events from before this revision.</summary>
-        public long IdleBefore { get; set; }
+        public long FirstNeededRevision { get; set; }
 
         public void AddStarted(long revision, List<Watcher> found)
         {
-            IdleBefore = long.MaxValue;
+            FirstNeededRevision = long.MaxValue;
             foreach (var watcher in Watchers)
             {
                 if (!watcher.HasOverflowed)
                 {
-                    IdleBefore = Math.Min(IdleBefore, watcher.Next);
+                    FirstNeededRevision = Math.Min(FirstNeededRevision, watcher.Next);
                     if (watcher.Next <= revision)
                     {
                         found.Add(watcher);

@@ -151,12 +151,12 @@ internal sealed class DirectorySalvage
 
             // If the log conflicts with the newest snapshot's last entry, a leader sent that snapshot to replace the
             // log. Ignore the log in that case, as a normal startup does.
-            var isLogVoid = _log.Entries.Any(entry => entry.Id.Index == _newest.Index
+            var ignoresLog = _log.Entries.Any(entry => entry.Id.Index == _newest.Index
                 ? entry.Id != _newest
                 : entry.Id.Index > _newest.Index && entry.Id.Term < _newest.Term);
             var replay = new SalvageReplay(state.Machine, state.Losses);
-            var logEnd = isLogVoid ? LogIndex.Zero : _log.Last.Index;
-            replay.Run(isLogVoid ? [] : _log.Entries, upTo ?? LogIndex.Max(_newest.Index, logEnd));
+            var logEnd = ignoresLog ? LogIndex.Zero : _log.Last.Index;
+            replay.Run(ignoresLog ? [] : _log.Entries, upTo ?? LogIndex.Max(_newest.Index, logEnd));
             if (_log.IsEndUnknown && upTo is null)
             {
                 replay.AddGap($"log entries after {state.Machine.Applied.Index} may be lost");

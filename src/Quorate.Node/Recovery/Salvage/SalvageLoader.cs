@@ -68,7 +68,7 @@ internal sealed class SalvageLoader(SalvageSource source, StateMachine machine, 
                     : table.With(new Lease(id, RecreatedLeaseSeconds, RenewedAt: 1)));
         }
 
-        losses.Doubt(after: default, new VersionId(_last.Revision + 1, 0));
+        losses.MarkUncertain(after: default, new VersionId(_last.Revision + 1, 0));
         losses.Gaps.Add(
             $"the snapshot at entry {applied} is lost, so its keys cannot be verified and may have been deleted; "
             + (older is null
@@ -107,7 +107,7 @@ internal sealed class SalvageLoader(SalvageSource source, StateMachine machine, 
         // possibly stale. The exception is damage that ends at or before `floor`, the lowest compact revision. The
         // checkpoint records which versions were overwritten by then, so only the damaged revisions are marked.
         var newest = before.Sub == 0 ? before.Revision - 1 : before.Revision;
-        losses.Doubt(newest <= floor ? after : default, before);
+        losses.MarkUncertain(newest <= floor ? after : default, before);
         _unverified.Clear();
     }
 

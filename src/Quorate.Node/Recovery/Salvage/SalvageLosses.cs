@@ -63,10 +63,10 @@ internal sealed class SalvageLosses
     /// <summary>
     /// Marks the key versions between <c>after</c> and <c>before</c>, both excluded, as possibly outdated or wrong.
     /// </summary>
-    public void Doubt(VersionId after, VersionId before) => _doubtedVersions.Add((after, before));
+    public void MarkUncertain(VersionId after, VersionId before) => _doubtedVersions.Add((after, before));
 
     /// <summary>Marks a key's value as uncertain, unless the key is written again after the given revision.</summary>
-    public void Doubt(ReadOnlyMemory<byte> key, long revision) => _doubtedKeys[key] = revision;
+    public void MarkUncertain(ReadOnlyMemory<byte> key, long revision) => _doubtedKeys[key] = revision;
 
     /// <summary>Fills <see cref="Lost"/> and <see cref="Uncertain"/> from the final state.</summary>
     public void Resolve(ReadView view)

@@ -33,7 +33,7 @@ internal sealed class SalvageReplay(StateMachine machine, SalvageLosses losses) 
     {
         var revision = machine.CurrentRevision.Value;
         losses.Gaps.Add($"{what}: any key, lease, user or role may have changed after revision {revision}");
-        losses.Doubt(after: default, new VersionId(revision + 1, 0));
+        losses.MarkUncertain(after: default, new VersionId(revision + 1, 0));
     }
 
     void IApplySink.Completed(int ordinal, ApplyResult result) => _error = result.Error;
@@ -115,7 +115,7 @@ internal sealed class SalvageReplay(StateMachine machine, SalvageLosses losses) 
 
         foreach (var key in WritesOf(command, before).SelectMany(span => KeysIn(span, before)))
         {
-            losses.Doubt(key, machine.CurrentRevision.Value);
+            losses.MarkUncertain(key, machine.CurrentRevision.Value);
         }
     }
 

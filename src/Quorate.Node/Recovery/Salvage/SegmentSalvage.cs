@@ -179,6 +179,8 @@ internal sealed class SegmentSalvage
     private long SumValues(List<int> positions) =>
         positions.Sum(at => (long)SegmentRow.Read(_index.AsSpan(at)).ValueLength);
 
+    // Finds and verifies the values of consecutive index entries, skipping compacted (dead) ones. `ordinal` and
+    // `offset` are the first entry's row number and value offset.
     private List<Row> Locate(byte[] bytes, IEnumerable<int> positions, int ordinal, long offset)
     {
         var rows = new List<Row>();
