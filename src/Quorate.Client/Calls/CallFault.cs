@@ -39,7 +39,7 @@ internal sealed record CallFault(QuorateErrorReason Reason, bool IsNotDone, bool
     public bool IsByQuorate => MessageTrailerOf(Cause) is not null;
 
     /// <summary>The server's error string, in etcd's format; null if the transport failed.</summary>
-    public string? ServerMessage => IsByServer(Cause) ? Cause.Status.Detail : null;
+    public string? ServerMessage => IsFromServer(Cause) ? Cause.Status.Detail : null;
 
     /// <summary>
     /// If the client closed the connection itself, the reason. It is shown instead of the transport's error message.
@@ -90,7 +90,7 @@ internal sealed record CallFault(QuorateErrorReason Reason, bool IsNotDone, bool
 
     /// <summary>Whether this is an error that <see cref="CallbackFailed"/> created.</summary>
     public static bool IsCallbackFailure(Exception? error) =>
-        error is RpcException { StatusCode: StatusCode.Unauthenticated } cause && !IsByServer(cause);
+        error is RpcException { StatusCode: StatusCode.Unauthenticated } cause && !IsFromServer(cause);
 
     /// <summary>Finds an exception of a given type in a chain of inner exceptions.</summary>
     public static T? Find<T>(Exception? error)
@@ -113,7 +113,7 @@ internal sealed record CallFault(QuorateErrorReason Reason, bool IsNotDone, bool
     /// <summary>
     /// Classifies an error from a preparatory step, such as the login. The call itself was never sent.
     /// </summary>
-    public static CallFault OfLogin(RpcException cause)
+    public static CallFault OfUnsentCall(RpcException cause)
     {
         var fault = Of(cause);
         var isLoginOutcomeUnknown = !fault.IsNotDone;
@@ -128,6 +128,8 @@ internal sealed record CallFault(QuorateErrorReason Reason, bool IsNotDone, bool
     {
         var detail = text.StartsWith("rpc error:", StringComparison.Ordinal) ? text.Split(" desc = ", 2)[^1] : text;
         var reason = Of(new RpcException(new Status(StatusCode.InvalidArgument, detail))).Reason;
+
+        // Any cause other than authentication, permission or a limit is reported as an invalid argument.
         var isSpecific = reason is QuorateErrorReason.Unauthenticated or QuorateErrorReason.PermissionDenied
             || detail.StartsWith(LimitPrefix, StringComparison.Ordinal);
         return new QuorateException(isSpecific ? reason : QuorateErrorReason.InvalidArgument, detail)
@@ -196,6 +198,8 @@ internal sealed record CallFault(QuorateErrorReason Reason, bool IsNotDone, bool
         _ => ErrorTable.Find("limit_exceeded"),
     };
 
+    // Classifies an error that is not in the table by its gRPC status. Rejected and Transient both mean that the
+    // attempt had no effect; in the other cases it may have been applied.
     private static CallFault OfCode(RpcException cause) => cause.StatusCode switch
     {
         StatusCode.InvalidArgument or StatusCode.OutOfRange => Rejected(QuorateErrorReason.InvalidArgument, cause),
@@ -203,21 +207,21 @@ internal sealed record CallFault(QuorateErrorReason Reason, bool IsNotDone, bool
         _ when IsCallbackFailure(cause) => Transient(QuorateErrorReason.Unauthenticated, cause),
         StatusCode.Unauthenticated => Rejected(QuorateErrorReason.Unauthenticated, cause),
         StatusCode.Unimplemented => Rejected(QuorateErrorReason.Unsupported, cause),
-        StatusCode.Aborted when IsByServer(cause) => Rejected(QuorateErrorReason.Conflict, cause),
+        StatusCode.Aborted when IsFromServer(cause) => Rejected(QuorateErrorReason.Conflict, cause),
         StatusCode.DataLoss => Rejected(QuorateErrorReason.DataLoss, cause),
 
         // The transport reset the stream for lack of memory. The server may already have applied the write, so the
         // outcome is unknown.
-        StatusCode.ResourceExhausted when !IsByServer(cause) =>
+        StatusCode.ResourceExhausted when !IsFromServer(cause) =>
             new(QuorateErrorReason.TooManyRequests, IsNotDone: false, IsTransient: true, cause),
         StatusCode.ResourceExhausted => Rejected(QuorateErrorReason.TooLarge, cause),
         StatusCode.NotFound or StatusCode.FailedPrecondition or StatusCode.AlreadyExists =>
             Rejected(QuorateErrorReason.Refused, cause),
         StatusCode.DeadlineExceeded => new(QuorateErrorReason.Timeout, IsNotDone: false, IsTransient: false, cause),
         _ when WasNeverSent(cause) => Transient(QuorateErrorReason.Unreachable, cause),
-        StatusCode.Unavailable when IsByServer(cause) =>
+        StatusCode.Unavailable when IsFromServer(cause) =>
             new(QuorateErrorReason.Timeout, IsNotDone: false, IsTransient: true, cause),
-        not StatusCode.Cancelled when IsByServer(cause) =>
+        not StatusCode.Cancelled when IsFromServer(cause) =>
             new(QuorateErrorReason.Internal, IsNotDone: false, IsTransient: false, cause),
 
         // The connection broke, so the server may or may not have received the call.
@@ -244,7 +248,7 @@ internal sealed record CallFault(QuorateErrorReason Reason, bool IsNotDone, bool
         ErrorTrailer.Parse(cause.Trailers.GetValue(ErrorTrailer.Name));
 
     // Only transport errors have an underlying exception.
-    private static bool IsByServer(RpcException cause) => cause.Status.DebugException is null;
+    private static bool IsFromServer(RpcException cause) => cause.Status.DebugException is null;
 
     private static bool WasNeverSent(RpcException cause)
     {

@@ -61,19 +61,19 @@ internal sealed class Caller(EndpointPool endpoints, LeaderFinder leader, Quorat
     public ValueTask<Answered<T>> AskAsync<TWhat, T>(
         Func<Endpoint, TWhat, CallOptions, Task<T>> attempt, TWhat what, bool isIdempotent, bool logsIn,
         CancellationToken cancellationToken) => _telemetry.IsEnabled
-        ? ObserveAnyAsync(attempt, what, isIdempotent, logsIn, cancellationToken)
-        : AskAnyAsync(attempt, what, isIdempotent, logsIn, observed: null, cancellationToken);
+        ? RunWithTelemetryAsync(attempt, what, isIdempotent, logsIn, cancellationToken)
+        : RunWithFailoverAsync(attempt, what, isIdempotent, logsIn, observed: null, cancellationToken);
 
     // A separate method, so that a call without telemetry listeners does not allocate the closure.
-    private ValueTask<Answered<T>> ObserveAnyAsync<TWhat, T>(
+    private ValueTask<Answered<T>> RunWithTelemetryAsync<TWhat, T>(
         Func<Endpoint, TWhat, CallOptions, Task<T>> attempt, TWhat what, bool isIdempotent, bool logsIn,
         CancellationToken cancellationToken) => _telemetry.ObserveAsync<TWhat, T>(
-        observed => AskAnyAsync(attempt, what, isIdempotent, logsIn, observed, cancellationToken));
+        observed => RunWithFailoverAsync(attempt, what, isIdempotent, logsIn, observed, cancellationToken));
 
     // The retry loop. A refresh replaces a rejected token or a write id that the server has forgotten, and retries at
-    // the same endpoint. Tries decides about all other failures. "In doubt" means that a write may have been applied.
+    // the same endpoint. RetryPolicy handles all other failures. "In doubt" means that a write may have been applied.
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
-    private async ValueTask<Answered<T>> AskAnyAsync<TWhat, T>(
+    private async ValueTask<Answered<T>> RunWithFailoverAsync<TWhat, T>(
         Func<Endpoint, TWhat, CallOptions, Task<T>> attempt, TWhat what, bool isIdempotent, bool logsIn,
         ObservedCall? observed, CancellationToken cancellationToken)
     {
@@ -82,14 +82,14 @@ internal sealed class Caller(EndpointPool endpoints, LeaderFinder leader, Quorat
         var startedAt = write?.StartedAt ?? Stopwatch.GetTimestamp();
         var endpoint = endpoints.Current;
         var refreshes = 0;
-        Tries? tries = null;
+        RetryPolicy? retries = null;
         while (true)
         {
             ICallFault fault;
             var session = logsIn ? endpoint.Session : null;
             Login? login = null;
             var isSent = false;
-            var isInDoubt = tries is { IsInDoubt: true };
+            var isInDoubt = retries is { IsInDoubt: true };
             var headers = observed?.BeginAttempt(endpoint, _defaultHeaders) ?? _defaultHeaders;
             endpoint.Detector?.OnCallStarted();
             try
@@ -122,7 +122,7 @@ internal sealed class Caller(EndpointPool endpoints, LeaderFinder leader, Quorat
             {
                 var cause = error as RpcException ?? CallFault.ConnectionLost(error);
                 ThrowIfCancelled(cause, cancellationToken);
-                var failed = isSent ? CallFault.Of(cause) : CallFault.OfLogin(cause);
+                var failed = isSent ? CallFault.Of(cause) : CallFault.OfUnsentCall(cause);
 
                 // A write that may have been applied must keep its id, or a retry could apply it twice.
                 var refreshableWrite = isInDoubt ? null : write;
@@ -142,7 +142,8 @@ internal sealed class Caller(EndpointPool endpoints, LeaderFinder leader, Quorat
             }
             catch (ObjectDisposedException) when (isInDoubt)
             {
-                throw tries!.ReportUnknownOutcome();
+                // The client was disposed during a retry, but an earlier attempt may still have been applied.
+                throw retries!.ReportUnknownOutcome();
             }
             finally
             {
@@ -152,9 +153,13 @@ internal sealed class Caller(EndpointPool endpoints, LeaderFinder leader, Quorat
             // An edit (such as a revert) has a request id, by which the server detects a retry as it would by a write
             // id.
             var isEdit = what is Protocol.V1.EditOptions;
-            tries ??= new Tries(endpoints, options, isIdempotent, startedAt) { IsPlannedAgain = isEdit };
+            retries ??= new RetryPolicy(endpoints, options, isIdempotent, startedAt)
+            {
+                IsRecomputedPerAttempt = isEdit,
+            };
             var hasWriteId = isEdit || write is { HasId: true };
-            var next = await tries.AfterAsync(fault, endpoint, hasWriteId, cancellationToken).ConfigureAwait(false);
+            var next = await retries.NextEndpointOrThrowAsync(fault, endpoint, hasWriteId, cancellationToken)
+                .ConfigureAwait(false);
             endpoints.Logger.Retrying(OperationName<TWhat, T>.Value, endpoint.Name, fault.Reason, next.Name);
             observed?.OnRetry(fault.Reason);
             endpoint = next;
@@ -172,10 +177,11 @@ internal sealed class Caller(EndpointPool endpoints, LeaderFinder leader, Quorat
         string name, Func<Endpoint, TWhat, CallOptions, Task<T>> attempt, TWhat what, bool logsIn,
         CancellationToken cancellationToken) => _telemetry.IsEnabled
         ? _telemetry.ObserveAsync<TWhat, T>(
-            observed => AskOnlyAsync(name, attempt, what, logsIn, observed, cancellationToken)).AsTask()
-        : AskOnlyAsync(name, attempt, what, logsIn, observed: null, cancellationToken).AsTask();
+            observed => RunAtEndpointAsync(name, attempt, what, logsIn, observed, cancellationToken)).AsTask()
+        : RunAtEndpointAsync(name, attempt, what, logsIn, observed: null, cancellationToken).AsTask();
 
-    private async ValueTask<Answered<T>> AskOnlyAsync<TWhat, T>(
+    // Repeats the attempt while the endpoint's DNS lookup is pending, because nothing has been sent in that case.
+    private async ValueTask<Answered<T>> RunAtEndpointAsync<TWhat, T>(
         string name, Func<Endpoint, TWhat, CallOptions, Task<T>> attempt, TWhat what, bool logsIn,
         ObservedCall? observed, CancellationToken cancellationToken)
     {
@@ -260,6 +266,7 @@ internal sealed class Caller(EndpointPool endpoints, LeaderFinder leader, Quorat
             return session.TryRefresh(login, fault.Reason, refreshes);
         }
 
+        // There is no token to replace, but a call that raced with a change of users or roles is worth repeating.
         return fault.RacedAuthChange && refreshes < Session.RefreshesMax;
     }
 

@@ -76,7 +76,7 @@ internal sealed class ConnectionMonitor(EndpointPool endpoints, QuorateClientOpt
         await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
         while (!endpoints.Closed.IsCancellationRequested)
         {
-            var error = await CheckClusterAsync().ConfigureAwait(false);
+            var error = await FindClusterOutageAsync().ConfigureAwait(false);
             Become(error is null ? QuorateConnectionState.Connected : QuorateConnectionState.Disconnected, error);
             await Task.Delay(error is null ? Interval : OutageInterval, endpoints.Closed)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -85,16 +85,19 @@ internal sealed class ConnectionMonitor(EndpointPool endpoints, QuorateClientOpt
 
     // Checks the current endpoint, and if that fails, checks all endpoints (including the current one again). Reports
     // an outage only if they all fail.
-    private async Task<QuorateException?> CheckClusterAsync()
+    private async Task<QuorateException?> FindClusterOutageAsync()
     {
-        if (State != QuorateConnectionState.Disconnected
-            && await CheckAsync(endpoints.Current).ConfigureAwait(false) is null)
+        if (State != QuorateConnectionState.Disconnected)
         {
-            return null;
+            var currentError = await FindOutageAsync(endpoints.Current).ConfigureAwait(false);
+            if (currentError is null)
+            {
+                return null;
+            }
         }
 
         QuorateException? clearest = null;
-        await foreach (var check in Task.WhenEach(endpoints.All.Select(CheckAsync)).ConfigureAwait(false))
+        await foreach (var check in Task.WhenEach(endpoints.All.Select(FindOutageAsync)).ConfigureAwait(false))
         {
             if (await check.ConfigureAwait(false) is not { } error)
             {
@@ -112,7 +115,8 @@ internal sealed class ConnectionMonitor(EndpointPool endpoints, QuorateClientOpt
     }
 
     // Checks an endpoint by listing the members, which is a linearizable read that needs no key permissions.
-    private async Task<QuorateException?> CheckAsync(Endpoint endpoint)
+    // Returns null if it serves calls.
+    private async Task<QuorateException?> FindOutageAsync(Endpoint endpoint)
     {
         var deadline = DateTime.UtcNow + endpoint.AllowForDistance(options.ConnectTimeout);
         var limits = new CallOptions(Caller.LeaderNeeded, deadline, endpoints.Closed);
@@ -144,6 +148,7 @@ internal sealed class ConnectionMonitor(EndpointPool endpoints, QuorateClientOpt
                 return new(QuorateErrorReason.Unreachable, $"{endpoint.Name} serves no calls: {fault.ServerMessage}");
             }
 
+            // Other errors, such as a rejected login, are not an outage.
             return null;
         }
         catch (Exception error) when (error is OperationCanceledException or ObjectDisposedException)

@@ -34,7 +34,7 @@ internal sealed class DirectHandler : HttpMessageHandler
         {
             return await _invoker.SendAsync(request, cancellationToken).ConfigureAwait(false);
         }
-        catch (Exception e) when (!IsExplained(e) && Volatile.Read(ref _responded) == closedBefore)
+        catch (Exception e) when (!IsCancelOrConnectError(e) && Volatile.Read(ref _responded) == closedBefore)
         {
             // The counts are equal only if every connection that ever responded was closed before this request began.
             // So the connection that this request used has never responded.
@@ -54,8 +54,9 @@ internal sealed class DirectHandler : HttpMessageHandler
         base.Dispose(disposing);
     }
 
-    private static bool IsExplained(Exception error) => error is OperationCanceledException or HttpRequestException
-    {
-        HttpRequestError: HttpRequestError.ConnectionError or HttpRequestError.NameResolutionError,
-    };
+    private static bool IsCancelOrConnectError(Exception error) =>
+        error is OperationCanceledException or HttpRequestException
+        {
+            HttpRequestError: HttpRequestError.ConnectionError or HttpRequestError.NameResolutionError,
+        };
 }

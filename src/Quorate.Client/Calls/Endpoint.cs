@@ -131,6 +131,7 @@ internal sealed class Endpoint : IDisposable
             return Diagnosis?.ExplainAsync(fault, mayProbePlaintext, cancellationToken) ?? new(fault);
         }
 
+        // The client closes the connections of a stalled endpoint itself, so the transport's message would mislead.
         if (fault is CallFault { ServerMessage: null } lost)
         {
             return new(lost with { Explanation = "it stopped responding" });

@@ -18,7 +18,7 @@ internal sealed class EndpointPool : IDisposable
     private readonly Session? _session;
     private readonly CancellationTokenSource _closed = new();
     private int _current;
-    private int _moves;
+    private int _failovers;
     private volatile bool _isClosing;
 
     /// <summary>
@@ -64,13 +64,13 @@ internal sealed class EndpointPool : IDisposable
     public IReadOnlyList<Endpoint> All => _all;
 
     /// <summary>The number of failovers.</summary>
-    public int Moves => Volatile.Read(ref _moves);
+    public int Failovers => Volatile.Read(ref _failovers);
 
     /// <summary>The endpoint for new calls.</summary>
     public Endpoint Current => _all[Volatile.Read(ref _current)];
 
     /// <summary>Fails over from an endpoint, and returns the next one to try.</summary>
-    public Endpoint After(Endpoint failed)
+    public Endpoint FailOverFrom(Endpoint failed)
     {
         var at = Array.IndexOf(_all, failed);
         var next = (at + 1) % _all.Length;
@@ -85,7 +85,7 @@ internal sealed class EndpointPool : IDisposable
         // If many calls fail at once, only the first one changes the endpoint.
         if (Interlocked.CompareExchange(ref _current, next, at) == at)
         {
-            Interlocked.Increment(ref _moves);
+            Interlocked.Increment(ref _failovers);
         }
 
         return Current;
@@ -98,7 +98,7 @@ internal sealed class EndpointPool : IDisposable
     public void Replace(Endpoint failed, Endpoint working)
     {
         Interlocked.CompareExchange(ref _current, Array.IndexOf(_all, working), Array.IndexOf(_all, failed));
-        Interlocked.Increment(ref _moves);
+        Interlocked.Increment(ref _failovers);
     }
 
     /// <summary>

@@ -13,18 +13,18 @@ internal sealed class LeaderFinder(EndpointPool endpoints, QuorateClientOptions 
     // does not pay for it.
     private const int ResponsesBeforeSearch = 32;
 
-    private readonly CancellationTokenSource _ends = new();
+    private readonly CancellationTokenSource _disposed = new();
     private Task _finding = Task.CompletedTask;
-    private ulong _settledTerm;
-    private int _settledMoves;
+    private ulong _searchedTerm;
+    private int _searchedFailovers;
     private int _responses;
 
     /// <summary>Records the term of a response.</summary>
     public void OnResponse(ulong term)
     {
-        var moves = endpoints.Moves;
+        var failovers = endpoints.Failovers;
         var isUnchangedSinceSearch =
-            term == Volatile.Read(ref _settledTerm) && moves == Volatile.Read(ref _settledMoves);
+            term == Volatile.Read(ref _searchedTerm) && failovers == Volatile.Read(ref _searchedFailovers);
         if (isUnchangedSinceSearch || endpoints.Count <= 1 || !options.PreferLeader)
         {
             return;
@@ -34,18 +34,19 @@ internal sealed class LeaderFinder(EndpointPool endpoints, QuorateClientOptions 
         var responses = Interlocked.Increment(ref _responses);
         if (responses == ResponsesBeforeSearch)
         {
-            _finding = endpoints.Supervisor.RunAsync("leader discovery", () => FindAsync(term, moves), _ends.Token);
+            _finding = endpoints.Supervisor.RunAsync(
+                "leader discovery", () => FindAsync(term, failovers), _disposed.Token);
         }
     }
 
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
-        await _ends.CancelAsync().ConfigureAwait(false);
+        await _disposed.CancelAsync().ConfigureAwait(false);
         await _finding.ConfigureAwait(false);
     }
 
-    private async Task FindAsync(ulong term, int moves)
+    private async Task FindAsync(ulong term, int failovers)
     {
         // Never move from a TLS endpoint to a plaintext one just to reach the leader directly.
         var current = endpoints.Current;
@@ -63,8 +64,8 @@ internal sealed class LeaderFinder(EndpointPool endpoints, QuorateClientOptions 
             }
         }
 
-        Volatile.Write(ref _settledTerm, term);
-        Volatile.Write(ref _settledMoves, moves);
+        Volatile.Write(ref _searchedTerm, term);
+        Volatile.Write(ref _searchedFailovers, failovers);
         Volatile.Write(ref _responses, 0);
     }
 
@@ -74,7 +75,7 @@ internal sealed class LeaderFinder(EndpointPool endpoints, QuorateClientOptions 
         try
         {
             var limits = new CallOptions(
-                deadline: DateTime.UtcNow + options.CallTimeout, cancellationToken: _ends.Token);
+                deadline: DateTime.UtcNow + options.CallTimeout, cancellationToken: _disposed.Token);
             var status = await endpoint.Maintenance.StatusAsync(new StatusRequest(), limits)
                 .ResponseAsync.ConfigureAwait(false);
             return status.Header.MemberId == status.Leader && status.RaftTerm >= term ? endpoint : null;

@@ -29,9 +29,9 @@ internal abstract class PendingWrite(WriteIds ids, long startedAt) : IDisposable
         if (isInDoubt)
         {
             // Check before resending: another cluster, or a server that ignores write ids, would apply the write again.
-            var now = await ids.DiscoverAsync(endpoint, limits).ConfigureAwait(false);
-            var ignoresWriteIds = now.Floor == 0;
-            if (ignoresWriteIds || now.ClusterId != _support!.ClusterId)
+            var current = await ids.DiscoverAsync(endpoint, limits).ConfigureAwait(false);
+            var ignoresWriteIds = current.Floor == 0;
+            if (ignoresWriteIds || current.ClusterId != _support!.ClusterId)
             {
                 throw new RpcException(new Status(StatusCode.Unavailable, "the endpoint belongs to another cluster"));
             }

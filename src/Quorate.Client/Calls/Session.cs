@@ -20,8 +20,8 @@ internal sealed class Session(ClientCredentials credentials, QuorateClientOption
 
     private readonly Lock _gate = new();
     private readonly Dictionary<Endpoint, Task<Login>> _pending = [];
-    private Login? _current = IsToken(credentials) ? new Login(credentials.Secret) : null;
-    private volatile string? _token = IsToken(credentials) ? credentials.Secret : null;
+    private Login? _current = IsFixedToken(credentials) ? new Login(credentials.Secret) : null;
+    private volatile string? _token = IsFixedToken(credentials) ? credentials.Secret : null;
     private volatile Login? _basic = credentials.User is null ? null : Login.Basic(credentials);
 
     /// <summary>
@@ -70,7 +70,7 @@ internal sealed class Session(ClientCredentials credentials, QuorateClientOption
         }
 
         // A fixed token, or a password that is sent with each call, would be the same after another login.
-        var isRenewable = used is { IsBasic: false } && !IsToken(credentials);
+        var isRenewable = used is { IsBasic: false } && !IsFixedToken(credentials);
         if (!isRenewable || refreshes >= RefreshesMax)
         {
             return false;
@@ -109,9 +109,9 @@ internal sealed class Session(ClientCredentials credentials, QuorateClientOption
         }
     }
 
-    private static bool IsToken(ClientCredentials credentials) => credentials is { User: null, Callback: null };
+    private static bool IsFixedToken(ClientCredentials credentials) => credentials is { User: null, Callback: null };
 
-    private async Task<ClientCredentials> ResolveAsync()
+    private async Task<ClientCredentials> ResolveCredentialsAsync()
     {
         if (credentials.Callback is not { } callback)
         {
@@ -140,8 +140,8 @@ internal sealed class Session(ClientCredentials credentials, QuorateClientOption
         Login? login = null;
         try
         {
-            var actual = await ResolveAsync().ConfigureAwait(false);
-            if (IsToken(actual))
+            var actual = await ResolveCredentialsAsync().ConfigureAwait(false);
+            if (IsFixedToken(actual))
             {
                 login = new Login(actual.Secret);
                 return login;
@@ -157,6 +157,7 @@ internal sealed class Session(ClientCredentials credentials, QuorateClientOption
         catch (RpcException cause)
             when (CallFault.Of(cause).Reason is QuorateErrorReason.AuthNotEnabled or QuorateErrorReason.Unsupported)
         {
+            // The server does not use authentication, so calls carry no token.
             login = new Login(token: null);
             return login;
         }

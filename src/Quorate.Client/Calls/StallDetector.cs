@@ -10,8 +10,8 @@ namespace Quorate.Client.Calls;
 /// <remarks>
 /// A member counts as stalled only if it also ignores a status request; a slow call is not enough. The client fails
 /// over only after another member completes a linearizable read, because until a new leader is elected, that member
-/// would forward writes to the frozen one. The detector only closes the connections; <see cref="Tries"/> decides which
-/// of the interrupted calls to retry.
+/// would forward writes to the frozen one. The detector only closes the connections; <see cref="RetryPolicy"/> decides
+/// which of the interrupted calls to retry.
 /// </remarks>
 internal sealed class StallDetector(
     Endpoint endpoint, EndpointPool endpoints, QuorateClientOptions options, CancellationToken closed)
@@ -47,6 +47,8 @@ internal sealed class StallDetector(
 
     public void OnCallEnded() => Interlocked.Decrement(ref _calls);
 
+    // Only the task that sets _isWatching runs this loop. It checks for calls after clearing the flag, because a call
+    // that started just before then has not started a loop of its own.
     private async Task WatchAsync()
     {
         do
@@ -92,6 +94,7 @@ internal sealed class StallDetector(
                     return;
                 }
 
+                // Start the first probe of this endpoint, or repeat one that has failed.
                 if (probes[i] is null or { IsCompleted: true })
                 {
                     probes[i] = IsServingAsync(others[i]);

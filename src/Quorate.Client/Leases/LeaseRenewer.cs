@@ -91,7 +91,7 @@ internal sealed class LeaseRenewer : IAsyncDisposable
 
             stream = new RenewalStream(endpoint, Closed);
             await SendRenewalsAsync(stream, ticks).ConfigureAwait(false);
-            _endpoints.After(endpoint);
+            _endpoints.FailOverFrom(endpoint);
         }
         catch (RpcException cause) when (!Closed.IsCancellationRequested)
         {
@@ -149,7 +149,7 @@ internal sealed class LeaseRenewer : IAsyncDisposable
         }
         else if (fault.Reason != QuorateErrorReason.Unauthenticated)
         {
-            _endpoints.After(endpoint);
+            _endpoints.FailOverFrom(endpoint);
         }
         else if (!fault.IsTransient && login is null or { IsBasic: true } && endpoint.Session is { } session)
         {

@@ -178,7 +178,7 @@ internal sealed class WatchStream(Caller caller, QuorateClientOptions options, M
                     : fault.IsLookupPending ? options.CallTimeout + options.LeaderTimeout
                     : options.LeaderTimeout;
                 GiveUp(fault, endpoint, isRoundOver, patience);
-                caller.Endpoints.After(endpoint);
+                caller.Endpoints.FailOverFrom(endpoint);
                 if (isRoundOver)
                 {
                     await Task.Delay(Pause, _ends.Token).ConfigureAwait(false);

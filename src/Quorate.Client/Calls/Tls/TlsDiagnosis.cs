@@ -79,20 +79,22 @@ internal sealed class TlsDiagnosis(EndpointAddress address, QuorateClientOptions
         }
     }
 
+    // Returns null if the test connection shows no TLS problem. In TLS 1.3 a server rejects a client certificate after
+    // the handshake, so only a response proves that it was accepted.
     private async Task<TlsFailure?> ProbeTlsAsync(CancellationToken cancellationToken)
     {
         var handshake = new TlsHandshake(address, TlsSettings.Of(options.Tls));
         try
         {
             using var stream = await SecureAsync(handshake, cancellationToken).ConfigureAwait(false);
-            var (response, error) = await GreetAsync(stream, cancellationToken).ConfigureAwait(false);
+            var (response, error) = await SendPrefaceAsync(stream, cancellationToken).ConfigureAwait(false);
             return response.Length > 0 ? null : handshake.ExplainRejection(error);
         }
         catch (NoResponseException)
         {
             // The handshake got no TLS response. Check whether the server speaks plaintext instead.
             using var plain = await Connections.OpenAsync(address, options, cancellationToken).ConfigureAwait(false);
-            var (response, _) = await GreetAsync(plain, cancellationToken).ConfigureAwait(false);
+            var (response, _) = await SendPrefaceAsync(plain, cancellationToken).ConfigureAwait(false);
             var speaksHttp2 = response is [_, _, _, SettingsFrame, ..];
             var speaksPlaintext = speaksHttp2
                 || (response.AsSpan().StartsWith("HTTP/"u8) && !FirstResponseStream.AsksForTls(response));
@@ -120,7 +122,7 @@ internal sealed class TlsDiagnosis(EndpointAddress address, QuorateClientOptions
             await Connections.OpenAsync(address, options, cancellationToken).ConfigureAwait(false),
             SslApplicationProtocol.Http2, cancellationToken).ConfigureAwait(false);
 
-    private static async Task<(byte[] Response, Exception? Error)> GreetAsync(
+    private static async Task<(byte[] Response, Exception? Error)> SendPrefaceAsync(
         Stream stream, CancellationToken cancellationToken)
     {
         // Start reading before writing. If the server has sent a TLS alert and closed the connection, a write can cause

@@ -70,7 +70,7 @@ internal sealed partial class TlsHandshake(EndpointAddress address, TlsSettings 
                 "the server rejected the TLS handshake; it may require a client certificate or other cipher suites",
             _ when own is null => "the server requires a client certificate",
             _ => $"the server rejected the client certificate \"{own.Subject}\""
-                + (CheckDates(own) is { } dates ? $", which {dates}"
+                + (DescribeInvalidDates(own) is { } dates ? $", which {dates}"
                     : $"; check that it trusts the issuer \"{own.Issuer}\" and has not revoked the certificate"),
         };
         return new TlsFailure(alert is null ? message : $"{message} (TLS alert: {alert})")
@@ -94,7 +94,7 @@ internal sealed partial class TlsHandshake(EndpointAddress address, TlsSettings 
     [GeneratedRegex(@"\balert:? '?([A-Za-z][A-Za-z ]*)")]
     private static partial Regex Alert();
 
-    private static string? CheckDates(X509Certificate2 certificate) =>
+    private static string? DescribeInvalidDates(X509Certificate2 certificate) =>
         certificate.NotAfter < DateTime.Now ? $"expired at {certificate.NotAfter.ToUniversalTime():u}"
         : certificate.NotBefore > DateTime.Now ? $"is not valid until {certificate.NotBefore.ToUniversalTime():u}"
         : null;

@@ -8,7 +8,8 @@ namespace Quorate.Client.Calls;
 /// <param name="options">The time limits.</param>
 /// <param name="isIdempotent">Whether the call is idempotent.</param>
 /// <param name="startedAt">When the call began.</param>
-internal sealed class Tries(EndpointPool endpoints, QuorateClientOptions options, bool isIdempotent, long startedAt)
+internal sealed class RetryPolicy(
+    EndpointPool endpoints, QuorateClientOptions options, bool isIdempotent, long startedAt)
 {
     private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan PauseMax = TimeSpan.FromSeconds(1);
@@ -21,7 +22,7 @@ internal sealed class Tries(EndpointPool endpoints, QuorateClientOptions options
     private (ICallFault Fault, Endpoint At)? _unconfirmed;
     private int _failures;
     private int _tlsFaultsInRow;
-    private bool _awaitsLookup;
+    private bool _roundHasPendingLookup;
 
     /// <summary>Whether an attempt of a call that is not idempotent may have been applied, or may still be.</summary>
     public bool IsInDoubt => _unconfirmed is not null;
@@ -30,7 +31,7 @@ internal sealed class Tries(EndpointPool endpoints, QuorateClientOptions options
     /// Whether the call is a revert, copy or move. The server recomputes the changes for each attempt of such a call,
     /// so an error from a retry does not show whether an earlier attempt was applied.
     /// </summary>
-    public bool IsPlannedAgain { get; init; }
+    public bool IsRecomputedPerAttempt { get; init; }
 
     private TimeSpan Elapsed => Stopwatch.GetElapsedTime(startedAt);
 
@@ -45,7 +46,7 @@ internal sealed class Tries(EndpointPool endpoints, QuorateClientOptions options
     /// <param name="hasWriteId">Whether the cluster would recognize a second copy of the attempt.</param>
     /// <param name="cancellationToken">Cancels the call.</param>
     /// <exception cref="QuorateException">The call has failed.</exception>
-    public async ValueTask<Endpoint> AfterAsync(
+    public async ValueTask<Endpoint> NextEndpointOrThrowAsync(
         ICallFault fault, Endpoint failed, bool hasWriteId, CancellationToken cancellationToken)
     {
         // ExplainAsync can contact the failed endpoint to find out whether it expects TLS. Skip that probe if the call
@@ -56,14 +57,14 @@ internal sealed class Tries(EndpointPool endpoints, QuorateClientOptions options
 
         // Fail over even if this call will not be retried, so that the next call avoids an unresponsive endpoint.
         var isFinalRejection = !fault.IsTransient && fault.IsNotDone;
-        var next = isFinalRejection ? failed : endpoints.After(failed);
+        var next = isFinalRejection ? failed : endpoints.FailOverFrom(failed);
         TrackUnconfirmed(fault, failed);
 
         // If an attempt may have been applied, only a write id keeps a retry from applying it twice.
         var cannotResend = IsInDoubt && (!hasWriteId || endpoints.Closed.IsCancellationRequested);
         if (!fault.IsTransient || cannotResend)
         {
-            throw Fail(fault.ToException(failed));
+            throw ReportFailure(fault.ToException(failed));
         }
 
         _error = ChooseError(fault, failed);
@@ -72,11 +73,12 @@ internal sealed class Tries(EndpointPool endpoints, QuorateClientOptions options
         // Fail at once if TLS failed at every endpoint. Retrying cannot fix a bad certificate or an http/https mix-up.
         if (_tlsFaultsInRow == endpoints.Count)
         {
-            throw Fail(_error.Reason == QuorateErrorReason.TlsHandshakeFailed ? _error : fault.ToException(failed));
+            var hasTlsError = _error.Reason == QuorateErrorReason.TlsHandshakeFailed;
+            throw ReportFailure(hasTlsError ? _error : fault.ToException(failed));
         }
 
         // Report a slow DNS lookup before the deadline interrupts an attempt, which would hide that nothing was sent.
-        _awaitsLookup |= fault.IsLookupPending;
+        _roundHasPendingLookup |= fault.IsLookupPending;
         var isLookupTooSlow =
             fault.IsLookupPending && _failures >= endpoints.Count && Left <= options.Dialer.LookupWait + _pause;
 
@@ -85,7 +87,7 @@ internal sealed class Tries(EndpointPool endpoints, QuorateClientOptions options
             fault.Reason == QuorateErrorReason.Unauthenticated && !IsInDoubt && Elapsed >= CallbackRetryMax;
         if (isLookupTooSlow || isCallbackBroken)
         {
-            throw Fail(fault.ToException(failed));
+            throw ReportFailure(fault.ToException(failed));
         }
 
         var isRoundOver = _failures % endpoints.Count == 0;
@@ -93,21 +95,21 @@ internal sealed class Tries(EndpointPool endpoints, QuorateClientOptions options
         {
             if (ShouldGiveUp())
             {
-                throw Fail(_error);
+                throw ReportFailure(_error);
             }
 
             await Task.Delay(_pause, cancellationToken).ConfigureAwait(false);
 
             // An endpoint whose DNS lookup is pending has not been tried yet, so do not back off further.
-            if (!_awaitsLookup)
+            if (!_roundHasPendingLookup)
             {
                 _pause = _pause < PauseMax / 2 ? 2 * _pause : PauseMax;
             }
 
-            _awaitsLookup = false;
+            _roundHasPendingLookup = false;
         }
 
-        return Left > TimeSpan.Zero ? next : throw Fail(_error);
+        return Left > TimeSpan.Zero ? next : throw ReportFailure(_error);
     }
 
     /// <summary>Logs and returns the error for a failed call whose write may have been applied.</summary>
@@ -121,7 +123,7 @@ internal sealed class Tries(EndpointPool endpoints, QuorateClientOptions options
     // Remembers the first attempt that may have been applied, until an error proves that none was.
     private void TrackUnconfirmed(ICallFault fault, Endpoint failed)
     {
-        var provesNoneApplied = fault is CallFault { IsRecorded: true } && !IsPlannedAgain;
+        var provesNoneApplied = fault is CallFault { IsRecorded: true } && !IsRecomputedPerAttempt;
         var mayBeApplied = !fault.IsNotDone;
         if (provesNoneApplied)
         {
@@ -138,7 +140,7 @@ internal sealed class Tries(EndpointPool endpoints, QuorateClientOptions options
     // DNS lookup, because that endpoint has not been tried yet.
     private bool ShouldGiveUp()
     {
-        var isPastLeaderTimeout = !_awaitsLookup && Elapsed + _pause >= options.LeaderTimeout;
+        var isPastLeaderTimeout = !_roundHasPendingLookup && Elapsed + _pause >= options.LeaderTimeout;
         if (_pause >= Left)
         {
             return true;
@@ -160,7 +162,7 @@ internal sealed class Tries(EndpointPool endpoints, QuorateClientOptions options
     }
 
     // If an earlier attempt may have been applied, reports an unknown outcome even if the last attempt was rejected.
-    private QuorateException Fail(QuorateException error)
+    private QuorateException ReportFailure(QuorateException error)
     {
         endpoints.Monitor.OnCallFailed(error);
         return IsInDoubt ? ReportUnknownOutcome() : error;
@@ -170,7 +172,7 @@ internal sealed class Tries(EndpointPool endpoints, QuorateClientOptions options
     // because it is more informative than a closed port.
     private static QuorateException Combine(QuorateException first, QuorateException next)
     {
-        var areConnectionErrors = IsNotConnected(first) && IsNotConnected(next);
+        var areConnectionErrors = IsConnectionError(first) && IsConnectionError(next);
         if (!areConnectionErrors)
         {
             return first;
@@ -185,6 +187,6 @@ internal sealed class Tries(EndpointPool endpoints, QuorateClientOptions options
         };
     }
 
-    private static bool IsNotConnected(QuorateException error) => error.ServerMessage is null
+    private static bool IsConnectionError(QuorateException error) => error.ServerMessage is null
         && error.Reason is QuorateErrorReason.Unreachable or QuorateErrorReason.TlsHandshakeFailed;
 }
