@@ -156,7 +156,7 @@ internal sealed class Authorizer(IHostedMember member, Authenticator authenticat
     /// Adds the caller to the command's header, so that the state machine can authorize the command again when applying
     /// it.
     /// </summary>
-    public CommandHead Stamp(CommandHead head, Caller caller, Command command)
+    public CommandHead AddPrincipal(CommandHead head, Caller caller, Command command)
     {
         // The principal is the user that the command runs as. While auth is off, data commands omit it, which the state
         // machine treats as anonymous. Lease renewals always omit it, because several share one log entry. Only the

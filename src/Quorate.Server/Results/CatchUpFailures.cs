@@ -11,7 +11,7 @@ internal static class CatchUpFailures
     public static Failure Of(CatchUp state) =>
         new(FailureCode.NoLeader, $"this member {Describe(state)}; retry, or use another member")
         {
-            IsForWantOfQuorum = state != CatchUp.Replaying,
+            LacksLeaderOrQuorum = state != CatchUp.Replaying,
         };
 
     private static string Describe(CatchUp state) => state switch

@@ -8,7 +8,7 @@ namespace Quorate.Server;
 internal sealed record Failure(FailureCode Code, string Message)
 {
     /// <summary>Marks the failure as retryable, even if its row in the table is not.</summary>
-    public bool HarmlessToRepeat { get; init; }
+    public bool IsSafeToRetry { get; init; }
 
     /// <summary>The machine-readable reason that distinguishes failures with the same code.</summary>
     public string? Reason { get; init; }
@@ -16,7 +16,7 @@ internal sealed record Failure(FailureCode Code, string Message)
     /// <summary>
     /// Whether the call failed for lack of a leader or a quorum. The service layer then adds a diagnosis.
     /// </summary>
-    public bool IsForWantOfQuorum { get; init; }
+    public bool LacksLeaderOrQuorum { get; init; }
 
     /// <summary>Marks the request as partly applied, even if its code usually means that it had no effect.</summary>
     public bool IsPartlyDone { get; init; }
@@ -43,7 +43,7 @@ internal sealed record Failure(FailureCode Code, string Message)
     public Effect Effect => IsPartlyDone ? Effect.Unknown : Declared.Effect;
 
     /// <summary>Whether the same request may be sent again.</summary>
-    public bool Retryable => HarmlessToRepeat || Declared is { Retry: not RetryRule.No, Effect: not Effect.Unknown };
+    public bool Retryable => IsSafeToRetry || Declared is { Retry: not RetryRule.No, Effect: not Effect.Unknown };
 
     /// <summary>A failure that has no other message than etcd's.</summary>
     public static Failure WithEtcdText(FailureCode code, string reason) =>

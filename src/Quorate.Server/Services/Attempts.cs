@@ -38,11 +38,11 @@ internal sealed class Attempts(IHostedMember member, TimeProvider time, Cancella
     public ValueTask<TOutcome> AskAsync<TAttempt, TOutcome>(TAttempt attempt, CallOptions options)
         where TAttempt : struct, IAttempt<TOutcome> => options.Wait <= TimeSpan.Zero
             ? attempt.OnceAsync(member, options.Deadline.Left)
-            : AskUntilSettledAsync<TAttempt, TOutcome>(attempt, options);
+            : AskWithRetriesAsync<TAttempt, TOutcome>(attempt, options);
 
     /// <summary>
-    /// Makes the first attempt. Hot paths use this and then <c>SettleAsync</c>, so that they usually await the member
-    /// directly, without another async frame.
+    /// Makes the first attempt. Hot paths use this and then <c>RetryRejectedAsync</c>, so that they usually await the
+    /// member directly, without another async frame.
     /// </summary>
     public ValueTask<TOutcome> FirstAsync<TAttempt, TOutcome>(TAttempt attempt, CallOptions options)
         where TAttempt : struct, IAttempt<TOutcome> => member.Raft.Leader != NodeId.None
@@ -53,12 +53,18 @@ internal sealed class Attempts(IHostedMember member, TimeProvider time, Cancella
     /// Takes the outcome of <see cref="FirstAsync"/>, and retries while the request had no effect and may still
     /// succeed. Returns the last outcome.
     /// </summary>
-    public async ValueTask<TOutcome> SettleAsync<TAttempt, TOutcome>(
+    public async ValueTask<TOutcome> RetryRejectedAsync<TAttempt, TOutcome>(
         TAttempt attempt, TOutcome outcome, CallOptions options)
         where TAttempt : struct, IAttempt<TOutcome>
     {
-        while (attempt.WasRejected(outcome, out var why) && await WaitToRetryAsync(why, options))
+        while (attempt.WasRejected(outcome, out var why))
         {
+            var shouldRetry = await WaitToRetryAsync(why, options);
+            if (!shouldRetry)
+            {
+                break;
+            }
+
             outcome = await attempt.OnceAsync(member, options.Deadline.Left);
         }
 
@@ -82,25 +88,25 @@ internal sealed class Attempts(IHostedMember member, TimeProvider time, Cancella
         {
             var left = options.Deadline.Left;
             var limit = wait < left ? wait : left;
-            await UnlessStoppedAsync(either => member.SeesLeaderAsync(limit, either), options.CallerGone);
+            await UnlessStoppedAsync(either => member.TryWaitForLeaderAsync(limit, either), options.CallerGone);
         }
     }
 
     /// <summary>
     /// A short delay for callers that poll the store. Returns false after the call's deadline or during shutdown.
     /// </summary>
-    public async ValueTask<bool> PauseAsync(CallOptions options)
+    public async ValueTask<bool> WaitToPollAsync(CallOptions options)
     {
         await Task.Delay(PollInterval, time, options.CallerGone);
         return !options.Deadline.IsOver && !stopping.IsCancellationRequested;
     }
 
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
-    private async ValueTask<TOutcome> AskUntilSettledAsync<TAttempt, TOutcome>(TAttempt attempt, CallOptions options)
+    private async ValueTask<TOutcome> AskWithRetriesAsync<TAttempt, TOutcome>(TAttempt attempt, CallOptions options)
         where TAttempt : struct, IAttempt<TOutcome>
     {
         await WaitForLeaderAsync(options);
-        return await SettleAsync(attempt, await attempt.OnceAsync(member, options.Deadline.Left), options);
+        return await RetryRejectedAsync(attempt, await attempt.OnceAsync(member, options.Deadline.Left), options);
     }
 
     // Returns whether to retry. It pauses before a retry to leave time for an election, because the known leader may be
@@ -113,7 +119,8 @@ internal sealed class Attempts(IHostedMember member, TimeProvider time, Cancella
             return false;
         }
 
-        var isRetryable = IsTransient(rejected) || (options.WaitsForSpace && rejected == RefusalReason.Overloaded);
+        var isRetryable =
+            IsTransient(rejected) || (options.RetriesWhenOverloaded && rejected == RefusalReason.Overloaded);
         if (!isRetryable)
         {
             return false;
@@ -133,6 +140,7 @@ internal sealed class Attempts(IHostedMember member, TimeProvider time, Cancella
         return !stopping.IsCancellationRequested;
     }
 
+    // A null reason means that a new leader discarded the entry.
     private static bool IsTransient(RefusalReason? rejected) => rejected is null
         or RefusalReason.NoLeader or RefusalReason.NotLeader
         or RefusalReason.Transferring or RefusalReason.Joining

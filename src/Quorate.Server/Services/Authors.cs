@@ -56,6 +56,7 @@ internal sealed class Authors(AdminGuard guard)
     private async ValueTask<CallerAuthor> OfForwardedAsync(
         Caller caller, IPAddress sender, IPAddress client, CancellationToken callerGone)
     {
+        // Any client could claim to forward a request, so only a member is trusted to name the original address.
         var isFromMember = caller.Credentials.Presented is { IsMember: true }
             || await guard.IsMemberAsync(sender, callerGone);
         return Find(isFromMember ? client : sender);

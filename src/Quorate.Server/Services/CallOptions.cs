@@ -13,7 +13,7 @@ internal sealed record CallOptions(Deadline Deadline, Caller Caller)
     /// Whether the call is also retried when it is rejected because the member is overloaded. Set for requests that
     /// must survive heavy write load, such as lease renewals.
     /// </summary>
-    public bool WaitsForSpace { get; init; }
+    public bool RetriesWhenOverloaded { get; init; }
 
     /// <summary>How fresh a read must be.</summary>
     public ReadLevel Level { get; init; }
@@ -54,7 +54,7 @@ internal sealed record CallOptions(Deadline Deadline, Caller Caller)
     /// Whether the read is allowed to build a large response. Large or expensive reads must first wait in a queue, and
     /// <c>ReadPipeline</c> sets this after that wait.
     /// </summary>
-    public bool IsLarge { get; init; }
+    public bool MayBuildLargeResponse { get; init; }
 
     /// <summary>
     /// Whether an earlier read of the same call has already confirmed that this member's state is recent enough for the

@@ -13,21 +13,21 @@ internal static class Failures
     private static readonly Failure WriteTimeout = new(
         FailureCode.Timeout, "the write timed out and may or may not have been applied")
     {
-        IsForWantOfQuorum = true,
+        LacksLeaderOrQuorum = true,
     };
 
-    private static readonly Failure ReadTimeout = new(
+    private static readonly Failure ReadQuorumTimeout = new(
         FailureCode.Timeout, "the read timed out waiting for confirmation from a quorum")
     {
-        HarmlessToRepeat = true,
-        IsForWantOfQuorum = true,
+        IsSafeToRetry = true,
+        LacksLeaderOrQuorum = true,
     };
 
-    private static readonly Failure ReadUnapplied = new(
+    private static readonly Failure ReadApplyTimeout = new(
         FailureCode.Timeout,
         "the read timed out waiting for this member to catch up; use another member, and check this member's disk")
     {
-        HarmlessToRepeat = true,
+        IsSafeToRetry = true,
         Reason = AdminReasons.NotApplied,
     };
 
@@ -38,11 +38,11 @@ internal static class Failures
         FailureCode.Timeout,
         "the change timed out and may or may not have been applied; check GET /members")
     {
-        IsForWantOfQuorum = true,
+        LacksLeaderOrQuorum = true,
     };
 
     /// <summary>The store exceeds its quota, or the NOSPACE alarm is raised.</summary>
-    public static Failure OfSize { get; } = new(
+    public static Failure QuotaExceeded { get; } = new(
         FailureCode.QuotaExceeded,
         $"{ErrorTexts.NoSpace}; free space with `quorate compact` or `quorate del`, or raise --quota-backend-bytes, "
         + "then run `quorate alarm disarm`; compaction does not free the history that policies keep: see `quorate "
@@ -80,18 +80,19 @@ internal static class Failures
     };
 
     /// <summary>The failure of a ReadIndex request, or null if it was confirmed.</summary>
+    /// <remarks>After a timeout, a nonzero index was confirmed by a quorum but not applied here in time.</remarks>
     public static Failure? Of(in ReadOutcome outcome) =>
         outcome.Confirmed ? null
         : outcome.Refused is { } reason ? Of(reason)
-        : outcome.Index == LogIndex.Zero ? ReadTimeout
-        : ReadUnapplied;
+        : outcome.Index == LogIndex.Zero ? ReadQuorumTimeout
+        : ReadApplyTimeout;
 
     /// <summary>The failure for a rejected proposal or read.</summary>
     public static Failure Of(RefusalReason reason) => reason switch
     {
         RefusalReason.NoLeader => new(FailureCode.NoLeader, "no leader; an election may be in progress")
         {
-            IsForWantOfQuorum = true,
+            LacksLeaderOrQuorum = true,
         },
         RefusalReason.NotLeader => new(
             FailureCode.NotLeader, "the member that received the request is no longer the leader"),
@@ -101,12 +102,12 @@ internal static class Failures
         RefusalReason.NoSpace => new(FailureCode.NoSpace, "this member's disk is full"),
         RefusalReason.Unconfigured => new(FailureCode.Unconfigured, "this node is not a member of a cluster yet")
         {
-            IsForWantOfQuorum = true,
+            LacksLeaderOrQuorum = true,
         },
         RefusalReason.Removed => new(FailureCode.Unconfigured, "this node was removed from its cluster")
         {
             Reason = "removed",
-            IsForWantOfQuorum = true,
+            LacksLeaderOrQuorum = true,
         },
         RefusalReason.Joining => new(FailureCode.NoLeader, "this node is joining a different cluster"),
         RefusalReason.FeatureLevel => new(
@@ -139,7 +140,7 @@ internal static class Failures
             FailureCode.FutureRevision,
             $"revision {revision} is a future revision; this member is at revision {current}")
         {
-            HarmlessToRepeat = true,
+            IsSafeToRetry = true,
         },
         _ => Failure.Invalid("the cursor belongs to a different range or sort order"),
     };
@@ -157,7 +158,7 @@ internal static class Failures
         ApplyError.LeaseExists => new(FailureCode.LeaseExists, "a lease with that id already exists"),
         ApplyError.LeaseNotFound => new(FailureCode.LeaseNotFound, "the lease does not exist or has expired"),
         ApplyError.TooManyPurges => new(FailureCode.PreconditionFailed, ErrorTexts.Of(result.Error)),
-        ApplyError.NoSpace => OfSize,
+        ApplyError.NoSpace => QuotaExceeded,
         ApplyError.LimitExceeded => PolicyText.FailureOf(result.Exceeded!),
         ApplyError.TooManyPolicies => new(FailureCode.PreconditionFailed, ErrorTexts.Of(result.Error)),
         ApplyError.PermissionDenied => AuthFailures.Denied,
@@ -182,36 +183,37 @@ internal static class Failures
     /// <summary>The failure for a rejected leadership transfer or election.</summary>
     public static Failure Of(TransferRefusal why) => why switch
     {
-        TransferRefusal.NotLeader => Named(why, FailureCode.NotLeader, "this member is not the leader"),
-        TransferRefusal.LeadsAlready => Named(why, FailureCode.Conflict, "that member is already the leader"),
-        TransferRefusal.NoSuchVoter => Named(
+        TransferRefusal.NotLeader => WithReason(why, FailureCode.NotLeader, "this member is not the leader"),
+        TransferRefusal.LeadsAlready => WithReason(why, FailureCode.Conflict, "that member is already the leader"),
+        TransferRefusal.NoSuchVoter => WithReason(
             why, FailureCode.PreconditionFailed, "there is no other voter to transfer leadership to"),
-        TransferRefusal.NotAVoter => Named(
+        TransferRefusal.NotAVoter => WithReason(
             why, FailureCode.PreconditionFailed, "this node is not a voter and cannot become leader")
             with
-        { IsForWantOfQuorum = true },
-        TransferRefusal.UnderWay => Named(
+        { LacksLeaderOrQuorum = true },
+        TransferRefusal.UnderWay => WithReason(
             why, FailureCode.Conflict,
             "the leadership transfer did not complete in time and may still be in progress; try again"),
-        _ => Named(why, FailureCode.Conflict, "an earlier election is still in progress on this member; try again"),
+        _ => WithReason(
+            why, FailureCode.Conflict, "an earlier election is still in progress on this member; try again"),
     };
 
     /// <summary>The failure for an attempt to make a non-voter the leader.</summary>
-    public static Failure OfNoVoter(MemberInfo member)
+    public static Failure OfNonVoter(MemberInfo member)
     {
-        var itself = member.StaysLearner ? "" : ", or wait for it to be promoted automatically once it has caught up";
-        return Named(
+        var orWait = member.StaysLearner ? "" : ", or wait for it to be promoted automatically once it has caught up";
+        return WithReason(
             TransferRefusal.NotAVoter, FailureCode.PreconditionFailed, member.IsAnnounced
                 ? $"{member} was announced but has not started yet: start it first"
                 : $"\"{member.Name}\" is a learner, and only a voter can become leader: promote it with "
-                    + $"`{TypedCommand.Promote(member.Name)}`{itself}");
+                    + $"`{TypedCommand.Promote(member.Name)}`{orWait}");
     }
 
-    private static Failure Of(ChangeRefusal why, string words) =>
-        new(CodeOf(why), words)
+    private static Failure Of(ChangeRefusal why, string message) =>
+        new(CodeOf(why), message)
         {
-            Reason = WordOf(why.ToString()),
-            IsForWantOfQuorum = why is ChangeRefusal.NoLeader or ChangeRefusal.NotReady or ChangeRefusal.Unconfigured
+            Reason = ToSnakeCase(why.ToString()),
+            LacksLeaderOrQuorum = why is ChangeRefusal.NoLeader or ChangeRefusal.NotReady or ChangeRefusal.Unconfigured
                 or ChangeRefusal.Removed or ChangeRefusal.WouldLoseQuorum,
         };
 
@@ -231,11 +233,11 @@ internal static class Failures
         _ => FailureCode.Conflict,
     };
 
-    private static Failure Named(TransferRefusal why, FailureCode code, string words) =>
-        new(code, words) { Reason = WordOf(why.ToString()) };
+    private static Failure WithReason(TransferRefusal why, FailureCode code, string message) =>
+        new(code, message) { Reason = ToSnakeCase(why.ToString()) };
 
     /// <summary>Converts a PascalCase name to snake_case, such as <c>no_such_member</c>.</summary>
-    public static string WordOf(string name) => string.Concat(
+    public static string ToSnakeCase(string name) => string.Concat(
         name.Select((letter, i) => char.IsUpper(letter) && i > 0
             ? $"_{char.ToLowerInvariant(letter)}"
             : $"{char.ToLowerInvariant(letter)}"));

@@ -10,8 +10,8 @@ namespace Quorate.Server.Services;
 /// </summary>
 /// <param name="member">The local member.</param>
 /// <param name="settings">Supplies the data directory and addresses for suggested commands.</param>
-/// <param name="joining">Returns the latest response to this node's join request; empty if it is not joining.</param>
-internal sealed class Outages(IHostedMember member, MemberOptions settings, Func<string> joining)
+/// <param name="lastJoinResponse">The latest response to this node's join request; empty if it is not joining.</param>
+internal sealed class Outages(IHostedMember member, MemberOptions settings, Func<string> lastJoinResponse)
 {
     /// <summary>
     /// Adds the cause to a failure that is due to a missing leader or quorum, or to a lack of space. This does not
@@ -22,7 +22,7 @@ internal sealed class Outages(IHostedMember member, MemberOptions settings, Func
         var status = member.Status;
         if (rejection.Code == FailureCode.NoSpace)
         {
-            return rejection with { Message = NoSpace(status) };
+            return rejection with { Message = DescribeFullDisk(status) };
         }
 
         if (rejection.Code == FailureCode.QuotaExceeded && status.Memory?.ShortMember is { } id)
@@ -47,18 +47,19 @@ internal sealed class Outages(IHostedMember member, MemberOptions settings, Func
 
         if (rejection.Code == FailureCode.Timeout && status.NoSpace)
         {
-            return rejection with { Message = $"{rejection.Message}: {NoSpace(status)}" };
+            return rejection with { Message = $"{rejection.Message}: {DescribeFullDisk(status)}" };
         }
 
-        if (!rejection.IsForWantOfQuorum || Of(status) is not { } outage)
+        if (!rejection.LacksLeaderOrQuorum || Of(status) is not { } outage)
         {
             return rejection;
         }
 
         return rejection with
         {
-            Message = rejection.Effect == Effect.Unknown ? $"{rejection.Message}: {outage.Words}" : outage.Words,
-            Reason = outage.Word ?? rejection.Reason,
+            // Keep the original message if it warns that the request may have taken effect.
+            Message = rejection.Effect == Effect.Unknown ? $"{rejection.Message}: {outage.Message}" : outage.Message,
+            Reason = outage.Reason ?? rejection.Reason,
         };
     }
 
@@ -82,10 +83,10 @@ internal sealed class Outages(IHostedMember member, MemberOptions settings, Func
             "corrupt",
             $"the state of \"{status.Name}\" is corrupt: {finding}; it is repaired automatically once a majority is "
             + "available without it; if that is not possible, restart it to reload its state from disk"),
-        NodeState.Unconfigured => new Outage(null, OfNoCluster(status.Name)),
-        NodeState.FirstStart => AtFirstStart(status),
+        NodeState.Unconfigured => new Outage(Reason: null, DescribeUnconfigured(status.Name)),
+        NodeState.FirstStart => DiagnoseBootstrap(status),
         _ when status.Raft.Leader == NodeId.None && member.CatchUp == CatchUp.Restoring => new Outage(
-            null,
+            Reason: null,
             $"\"{status.Name}\" has damaged data and is waiting for a leader to restore it: start the other members; "
             + "if they cannot elect a leader, stop them, keep all data directories, and check each with `quorate db "
             + "verify DIR`"),
@@ -93,15 +94,15 @@ internal sealed class Outages(IHostedMember member, MemberOptions settings, Func
             "quorum_stalled",
             "new entries cannot be replicated to a quorum: "
             + string.Join("; ", status.Stalls.Members.Select(one => Describe(status, one)))),
-        _ when status.Raft.Leader == NodeId.None || status.Raft.Leader == status.Raft.Self => WithoutQuorum(status),
+        _ when status.Raft.Leader == NodeId.None || status.Raft.Leader == status.Raft.Self => FindQuorumLoss(status),
         _ when member.DiskStall == DiskStall.Lasting => new Outage(
             ServingGate.DiskStalled.Reason,
             $"the disk of \"{status.Name}\" is stalled: check that disk, and use another member"),
-        _ => OfOwnLink(status),
+        _ => FindOwnLinkStall(status),
     };
 
     /// <summary>Diagnoses a stalled link that makes this member's writes fail while those of others succeed.</summary>
-    public static Outage? OfOwnLink(MemberStatus status) => !status.Stalls.BlocksQuorum
+    public static Outage? FindOwnLinkStall(MemberStatus status) => !status.Stalls.BlocksQuorum
         && status.Stalls.CauseOf(status.Raft.Self) is { } cause and (StallCause.Link or StallCause.Forwarding)
             ? new Outage(ServingGate.LinkStalled.Reason, Describe(status, new(status.Raft.Self, cause)))
             : null;
@@ -109,18 +110,19 @@ internal sealed class Outages(IHostedMember member, MemberOptions settings, Func
     private static string Describe(MemberStatus status, StalledMember one) =>
         $"\"{LeaderInfo.NameOf(status, one.Id)}\" {one.Description}";
 
-    // A member whose own disk is low is not the cause while the alarm is that of the quota.
+    // Names a member that has raised a self-clearing NOSPACE alarm, preferably this one. Returns null if there is none,
+    // even if this member's disk is low: the quota is then the cause.
     private static string? FindFullDisk(MemberStatus status) =>
         status.ShortMembers is [] ? null
         : status.ShortMembers.Contains(status.Raft.Self) ? status.Name
         : LeaderInfo.NameOf(status, status.ShortMembers[0]);
 
-    private static string NoSpace(MemberStatus status) =>
+    private static string DescribeFullDisk(MemberStatus status) =>
         $"the disk of \"{status.Name}\" is full: free some space, or use another member";
 
-    private string OfNoCluster(string name)
+    private string DescribeUnconfigured(string name)
     {
-        var response = joining();
+        var response = lastJoinResponse();
         if (response.Length > 0)
         {
             return $"\"{name}\" is not a member of a cluster yet and is trying to join one: {response}";
@@ -136,21 +138,21 @@ internal sealed class Outages(IHostedMember member, MemberOptions settings, Func
         }
 
         var address = settings.AdvertisePeerUrls is [var url, ..] ? NodeUrl.ToAddress(url) : "HOST:PORT";
-        return $"\"{name}\" is not a member of a cluster yet: {WaysIn(name)}; to start a new, empty cluster, run "
+        return $"\"{name}\" is not a member of a cluster yet: {HowToJoin(name)}; to start a new, empty cluster, run "
             + $"`{TypedCommand.Begin(name, address)}` against this node";
     }
 
-    private string WaysIn(string name) =>
+    private string HowToJoin(string name) =>
         $"to add it to a cluster, run `{TypedCommand.Add(name, settings.AdvertisePeerUrls)}` against a member, or "
             + $"`{TypedCommand.Replace("OLD", settings.AdvertisePeerUrls, name)}` to replace a lost member";
 
     // Explains why bootstrap has not finished. Away lists the peers that this node cannot connect to, and IsByPeer
     // means that the peer rejected the handshake.
-    private Outage AtFirstStart(MemberStatus status)
+    private Outage DiagnoseBootstrap(MemberStatus status)
     {
         if (status.Away.Any(static away => away is { Refused: RefusedBecause.Removed, IsByPeer: true }))
         {
-            return new Outage("removed", OfNoCluster(status.Name));
+            return new Outage("removed", DescribeUnconfigured(status.Name));
         }
 
         if (status.Away.Any(static away => away is { Refused: RefusedBecause.OtherDirectory, IsByPeer: true }))
@@ -168,30 +170,30 @@ internal sealed class Outages(IHostedMember member, MemberOptions settings, Func
             return new Outage(
                 "other_cluster",
                 $"\"{status.Name}\" cannot bootstrap, because it is not in the same cluster as "
-                + $"{Names(status, foreign)}: {foreign[0].Message ?? WaysIn(status.Name)}");
+                + $"{Names(status, foreign)}: {foreign[0].Message ?? HowToJoin(status.Name)}");
         }
 
         var missing = status.Members.Where(other => status.WaitingFor.Contains(other.Name, StringComparer.Ordinal));
         return new Outage(
             "first_start",
-            $"\"{status.Name}\" is bootstrapping and waiting for {string.Join(", ", missing.Select(Place))}: "
+            $"\"{status.Name}\" is bootstrapping and waiting for {string.Join(", ", missing.Select(NameAndUrls))}: "
             + (TlsErrors(status, status.Away)
                 ?? "start the missing members. Use --bootstrap-quorum only if this cluster has never run, because it "
                     + "lets a majority start an empty cluster"));
     }
 
     // Diagnoses a lost quorum. This is checked even while there is a leader, which may not have noticed the loss yet.
-    private Outage? WithoutQuorum(MemberStatus status)
+    private Outage? FindQuorumLoss(MemberStatus status)
     {
         var config = status.Raft.Config;
         var away = status.Away.Where(peer => config.IsVoter(peer.Id)).ToArray();
-        if (HasMajority(away, config.Voters) && HasMajority(away, config.OutgoingVoters))
+        if (HasMajorityWithout(away, config.Voters) && HasMajorityWithout(away, config.OutgoingVoters))
         {
             return null;
         }
 
         var faults = away.GroupBy(static peer => peer.Refused is null).Select(peers =>
-            $"{Names(status, peers)} {FaultOf(peers.Key, peers.Count())}");
+            $"{Names(status, peers)} {FaultOf(isUnreachable: peers.Key, peers.Count())}");
         return new Outage(
             "quorum_lost",
             $"quorum is lost: {(config.Voters.Length / 2) + 1} of {config.Voters.Length} voters are required, but "
@@ -212,12 +214,12 @@ internal sealed class Outages(IHostedMember member, MemberOptions settings, Func
         where peer.TlsError is not null
         select $"\"{LeaderInfo.NameOf(status, peer.Id)}\": {peer.TlsError}") is { Length: > 0 } errors ? errors : null;
 
-    private static string FaultOf(bool isSilent, int count) =>
-        !isSilent ? "failed the peer handshake"
+    private static string FaultOf(bool isUnreachable, int count) =>
+        !isUnreachable ? "failed the peer handshake"
         : count == 1 ? "is unreachable"
         : "are unreachable";
 
-    private static bool HasMajority(PeerAway[] away, ReadOnlySpan<NodeId> voters)
+    private static bool HasMajorityWithout(PeerAway[] away, ReadOnlySpan<NodeId> voters)
     {
         var gone = 0;
         foreach (var peer in away)
@@ -230,7 +232,7 @@ internal sealed class Outages(IHostedMember member, MemberOptions settings, Func
     }
 
     private static string Names(MemberStatus status, IEnumerable<PeerAway> peers) => string.Join(
-        ", ", peers.Select(peer => status.Find(peer.Id) is { } info ? Place(info) : $"{peer.Id}"));
+        ", ", peers.Select(peer => status.Find(peer.Id) is { } info ? NameAndUrls(info) : $"{peer.Id}"));
 
-    private static string Place(MemberInfo info) => $"\"{info.Name}\" ({string.Join(',', info.PeerUrls)})";
+    private static string NameAndUrls(MemberInfo info) => $"\"{info.Name}\" ({string.Join(',', info.PeerUrls)})";
 }

@@ -38,12 +38,12 @@ internal sealed class Proposer(IHostedMember member, Attempts attempts, TimeoutC
         var options = proposal.Options;
         if (!outcome.IsDone)
         {
-            outcome = await attempts.SettleAsync(new Attempt(proposal), outcome, options);
+            outcome = await attempts.RetryRejectedAsync(new Attempt(proposal), outcome, options);
         }
 
         Record(proposal, outcome);
         return Failures.Of(outcome) is { } rejected
-            ? causes.Note(rejected, options.Deadline.Elapsed)
+            ? causes.AddCause(rejected, options.Deadline.Elapsed)
             : outcome.Result;
     }
 
@@ -53,10 +53,10 @@ internal sealed class Proposer(IHostedMember member, Attempts attempts, TimeoutC
         proposal.Release();
         if (outcome.IsDone)
         {
-            Freshness.OnProved(proposal.Options.Deadline);
+            Freshness.OnProvedCurrent(proposal.Options.Deadline);
         }
 
-        monitor.Proposed(proposal.Valid.Command, outcome, proposal.Options);
+        monitor.RecordProposal(proposal.Valid.Command, outcome, proposal.Options);
     }
 
     private readonly struct Attempt(Proposal proposal) : IAttempt<ProposeOutcome>

@@ -60,7 +60,7 @@ internal sealed class RequestMonitor(
     public void EventsGone(int count) => Interlocked.Add(ref _eventsGone, count);
 
     /// <summary>Records the outcome of a proposal.</summary>
-    public void Proposed(Command command, in ProposeOutcome outcome, CallOptions options)
+    public void RecordProposal(Command command, in ProposeOutcome outcome, CallOptions options)
     {
         var deadline = options.Deadline;
         var caller = options.Caller;
@@ -79,12 +79,18 @@ internal sealed class RequestMonitor(
         }
 
         var now = time.GetTimestamp();
-        var isLogged = IsSlow(deadline, now) && CountSlow(now);
+        var isLogged = false;
+        if (IsSlow(deadline, now))
+        {
+            Interlocked.Increment(ref _slowRequests);
+            isLogged = TryTakeLogPermit(now);
+        }
+
         if (isLogged || IsTraced)
         {
-            var steps = StepsOf("commit", outcome.At.Index, deadline.StartedAt, now);
+            var phases = PhasesOf("commit", outcome.At.Index, deadline.StartedAt, now);
             Report(
-                isLogged ? Describe(command, keys) : null, caller, steps,
+                isLogged ? Describe(command, keys) : null, caller, phases,
                 outcome.IsDone ? null : Failures.Of(outcome));
         }
     }
@@ -92,7 +98,7 @@ internal sealed class RequestMonitor(
     /// <summary>
     /// Counts a read, and records whether its read index was confirmed. Stale reads need no confirmation.
     /// </summary>
-    public void Confirmed(in ReadOutcome outcome, in KeySpan keys, CallOptions options)
+    public void RecordRead(in ReadOutcome outcome, in KeySpan keys, CallOptions options)
     {
         OnKeys(options.Caller, keys);
         Interlocked.Increment(ref _reads);
@@ -111,20 +117,21 @@ internal sealed class RequestMonitor(
         if (IsSlow(options.Deadline, now))
         {
             Interlocked.Increment(ref _slowReads);
-            isLogged = CountSlow(now);
+            Interlocked.Increment(ref _slowRequests);
+            isLogged = TryTakeLogPermit(now);
         }
 
         if (isLogged || IsTraced)
         {
-            var steps = StepsOf("read index", outcome.Index, options.Deadline.StartedAt, now);
-            Report(isLogged ? Describe("read", keys) : null, options.Caller, steps, Failures.Of(outcome));
+            var phases = PhasesOf("read index", outcome.Index, options.Deadline.StartedAt, now);
+            Report(isLogged ? Describe("read", keys) : null, options.Caller, phases, Failures.Of(outcome));
         }
     }
 
     /// <summary>Logs a completed range request if it was slow.</summary>
-    public void Gathered(in KeySpan keys, Caller caller, long bytes, TimeSpan elapsed)
+    public void LogIfSlowRange(in KeySpan keys, Caller caller, long bytes, TimeSpan elapsed)
     {
-        if (elapsed > slow && MayLog(time.GetTimestamp()))
+        if (elapsed > slow && TryTakeLogPermit(time.GetTimestamp()))
         {
             logger.SlowRequest(
                 Describe("read", keys), (long)elapsed.TotalMilliseconds, $"response of {bytes} bytes", NameOf(caller));
@@ -169,15 +176,8 @@ internal sealed class RequestMonitor(
 
     private bool IsSlow(in Deadline deadline, long now) => time.GetElapsedTime(deadline.StartedAt, now) > slow;
 
-    // Counts a slow request, and returns whether it should also be logged.
-    private bool CountSlow(long now)
-    {
-        Interlocked.Increment(ref _slowRequests);
-        return MayLog(now);
-    }
-
-    // Logs at most one line per second, because slow requests come in thousands.
-    private bool MayLog(long now)
+    // Allows at most one line per second, because slow requests come in thousands.
+    private bool TryTakeLogPermit(long now)
     {
         var until = Volatile.Read(ref _quietUntil);
         return now >= until
@@ -186,36 +186,36 @@ internal sealed class RequestMonitor(
 
     // Splits a request's latency into phases. There are no apply phases if the log entry that the request needed was
     // applied before the request began.
-    private Step[] StepsOf(string first, LogIndex index, long began, long now)
+    private Phase[] PhasesOf(string first, LogIndex index, long began, long now)
     {
         if (member.Metrics.Timeline.FindApply(index) is not { } apply || apply.Ended < began)
         {
-            return [new Step(first, began, now)];
+            return [new Phase(first, began, now)];
         }
 
         var committed = Math.Max(began, apply.Committed);
-        var turn = Math.Max(began, apply.Began);
+        var applyBegan = Math.Max(began, apply.Began);
         return
         [
-            new Step(first, began, committed), new Step("apply queue", committed, turn),
-            new Step("apply", turn, apply.Ended), new Step("answer", apply.Ended, now) { Label = "response" },
+            new Phase(first, began, committed), new Phase("apply queue", committed, applyBegan),
+            new Phase("apply", applyBegan, apply.Ended), new Phase("answer", apply.Ended, now) { Label = "response" },
         ];
     }
 
     // Reports a request's phases as trace spans, and logs it as slow unless `logAs`, its description, is null.
-    private void Report(string? logAs, Caller caller, Step[] steps, Failure? rejected)
+    private void Report(string? logAs, Caller caller, Phase[] phases, Failure? rejected)
     {
-        var whole = steps[0] with { Ended = steps[^1].Ended };
+        var whole = phases[0] with { Ended = phases[^1].Ended };
 
         // The longest fsync during the first phase (commit or read index) shows whether the local disk was slow.
-        if (member.Metrics.Timeline.FindLongestSync(steps[0].Began, steps[0].Ended) is var (began, ended))
+        if (member.Metrics.Timeline.FindLongestSync(phases[0].Began, phases[0].Ended) is var (began, ended))
         {
-            steps = [.. steps, new Step("longest sync meanwhile", began, ended) { Label = "longest fsync" }];
+            phases = [.. phases, new Phase("longest sync meanwhile", began, ended) { Label = "longest fsync" }];
         }
 
         if (logAs is not null)
         {
-            var waits = string.Join(", ", steps.Select(step => $"{step.Label} {MsOf(step)} ms"));
+            var waits = string.Join(", ", phases.Select(phase => $"{phase.Label} {MsOf(phase)} ms"));
             logger.SlowRequest(
                 logAs, MsOf(whole), rejected is null ? waits : $"{waits}; {outages.Explain(rejected).Message}",
                 NameOf(caller));
@@ -228,18 +228,18 @@ internal sealed class RequestMonitor(
             return;
         }
 
-        foreach (var step in steps)
+        foreach (var phase in phases)
         {
             using var span = ServerTraces.Source.StartActivity(
-                ActivityKind.Internal, startTime: wall - time.GetElapsedTime(step.Began, now), name: step.Name);
-            span?.SetEndTime((wall - time.GetElapsedTime(step.Ended, now)).UtcDateTime);
+                ActivityKind.Internal, startTime: wall - time.GetElapsedTime(phase.Began, now), name: phase.Name);
+            span?.SetEndTime((wall - time.GetElapsedTime(phase.Ended, now)).UtcDateTime);
         }
     }
 
-    private long MsOf(Step step) => (long)time.GetElapsedTime(step.Began, step.Ended).TotalMilliseconds;
+    private long MsOf(Phase phase) => (long)time.GetElapsedTime(phase.Began, phase.Ended).TotalMilliseconds;
 
     // One phase of a request. Name is its span name, which trace queries depend on. Label is its text in the log.
-    private readonly record struct Step(string Name, long Began, long Ended)
+    private readonly record struct Phase(string Name, long Began, long Ended)
     {
         public string Label { get; init; } = Name;
     }

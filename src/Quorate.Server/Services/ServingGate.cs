@@ -11,7 +11,7 @@ internal static class ServingGate
     /// <summary>
     /// How long a call waits by default for the member to catch up. This is ample for a newly bootstrapped cluster.
     /// </summary>
-    public static readonly TimeSpan UsualWait = TimeSpan.FromSeconds(3);
+    public static readonly TimeSpan DefaultWait = TimeSpan.FromSeconds(3);
 
     /// <summary>The error of a follower that cannot write its log. The request has had no effect.</summary>
     public static readonly Failure DiskStalled = new(
@@ -68,7 +68,7 @@ internal static class ServingGate
         using var either = CancellationTokenSource.CreateLinkedTokenSource(options.CallerGone, stopping);
         try
         {
-            var limit = LimitOf(member, options);
+            var limit = WaitLimitOf(member, options);
             if (limit > TimeSpan.Zero)
             {
                 await member.SeesAsync(_ => member.CatchUp == CatchUp.Done || member.HasLeft, limit, either.Token);
@@ -82,15 +82,17 @@ internal static class ServingGate
         }
     }
 
-    private static TimeSpan LimitOf(IHostedMember member, CallOptions options)
+    private static TimeSpan WaitLimitOf(IHostedMember member, CallOptions options)
     {
         var asked = options.Wait - options.Deadline.Elapsed;
-        var wait = Math.Max(asked.Ticks, member.Raft.Leader == NodeId.None ? 0 : UsualWait.Ticks);
+
+        // With a leader the member can catch up, so wait for that even if the caller did not ask to wait.
+        var wait = Math.Max(asked.Ticks, member.Raft.Leader == NodeId.None ? 0 : DefaultWait.Ticks);
 
         // Cap the wait for a stale read: its caller would rather try another member than wait long for this one.
         if (options.Level == ReadLevel.Stale)
         {
-            wait = Math.Min(wait, UsualWait.Ticks);
+            wait = Math.Min(wait, DefaultWait.Ticks);
         }
 
         return new TimeSpan(Math.Min(wait, options.Deadline.Left.Ticks));

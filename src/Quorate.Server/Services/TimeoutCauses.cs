@@ -7,7 +7,7 @@ namespace Quorate.Server.Services;
 internal sealed class TimeoutCauses(IHostedMember member, MemberOptions settings)
 {
     /// <summary>Adds the likely cause to a timeout. Other failures are returned unchanged.</summary>
-    public Failure Note(Failure rejection, TimeSpan waited) => rejection.Code == FailureCode.Timeout
+    public Failure AddCause(Failure rejection, TimeSpan waited) => rejection.Code == FailureCode.Timeout
         ? rejection with { Cause = Find(member.Raft, settings.Ticks(waited)) }
         : rejection;
 
@@ -21,14 +21,16 @@ internal sealed class TimeoutCauses(IHostedMember member, MemberOptions settings
             return TimeoutCause.LeaderFailed;
         }
 
-        var isLost = raft.Role == RaftRole.Leader
+        // A leader has lost its connection if a majority is silent, and a follower if its leader is.
+        var isConnectionLost = raft.Role == RaftRole.Leader
             ? !HasHeardFromQuorum(raft, waited)
             : raft.Leader != NodeId.None && raft.TicksSinceLeader > Math.Min(waited, settings.ElectionTicks);
-        return isLost ? TimeoutCause.ConnectionLost : TimeoutCause.Unknown;
+        return isConnectionLost ? TimeoutCause.ConnectionLost : TimeoutCause.Unknown;
     }
 
     private static bool HasHeardFromQuorum(RaftStatus raft, int waited)
     {
+        // The casts exclude -1, which means no contact in this term. The 1 that is added below is the leader itself.
         var heard = raft.Followers.Count(follower => (uint)follower.TicksSinceContact < (uint)waited);
         return 2 * (heard + 1) > raft.Followers.Count + 1;
     }

@@ -116,7 +116,7 @@ public sealed class MappingTests
         // Retry until a request is redirected, because on a busy machine the follower may become the leader.
         await Wait.UntilAsync(async () =>
         {
-            var (leader, follower) = a.Node.Running!.Services.Cluster.LeadsHere ? (a, b) : (b, a);
+            var (leader, follower) = a.Node.Running!.Services.Cluster.IsLeader ? (a, b) : (b, a);
             using var response = await follower.Http.PutAsync($"{follower.Url}/q{Target}", new StringContent("1"));
             expected = (hasOwnPort ? leader.Node.ClientUrls[0] : $"{leader.Url}/q") + Target;
             actual = response.Headers.Location?.OriginalString;

@@ -62,7 +62,7 @@ public sealed class ClusterLoadTests
             log.CreateLogger());
         var caller = new Caller(new Credentials(IPAddress.Loopback)) { User = "a\nb" };
 
-        monitor.Gathered(new("/a/"u8.ToArray(), "/a0"u8.ToArray()), caller, bytes: 7, TimeSpan.FromSeconds(1));
+        monitor.LogIfSlowRange(new("/a/"u8.ToArray(), "/a0"u8.ToArray()), caller, bytes: 7, TimeSpan.FromSeconds(1));
 
         Assert.Equal(
             "Slow request: read from \"/a/\" to \"/a0\" took 1000 ms: response of 7 bytes. "

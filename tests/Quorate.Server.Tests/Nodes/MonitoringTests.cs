@@ -185,8 +185,8 @@ public sealed class MonitoringTests(GrpcNode node) : IClassFixture<GrpcNode>
         {
             var before = GC.GetAllocatedBytesForCurrentThread();
             tally.End(StatusCode.OK, TimeSpan.FromMilliseconds(3));
-            api.Services.Monitor.Proposed(command, ProposeOutcome.Done(default, default), options);
-            api.Services.Monitor.Confirmed(new ReadOutcome(Confirmed: true, Refused: null, default), default, options);
+            api.Services.Monitor.RecordProposal(command, ProposeOutcome.Done(default, default), options);
+            api.Services.Monitor.RecordRead(new ReadOutcome(Confirmed: true, Refused: null, default), default, options);
             return GC.GetAllocatedBytesForCurrentThread() - before;
         });
 

@@ -139,7 +139,7 @@ internal sealed class GrpcEdge(
         var elapsed = End(call, StatusCode.OK, sentBytes: bytes);
         if (call.Request is RangeRequest range)
         {
-            services.Monitor.Gathered(
+            services.Monitor.LogIfSlowRange(
                 new(range.Key.Memory, range.RangeEnd.Memory), GrpcCallers.CallerOf(call.Context), bytes, elapsed);
         }
     }

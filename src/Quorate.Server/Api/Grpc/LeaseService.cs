@@ -94,7 +94,7 @@ internal sealed class LeaseService(ServiceLayer services, GrpcCalls calls, Leade
         LeaseTimeToLiveRequest request, ServerCallContext context)
     {
         var look = calls.Settle(
-            await services.Leases.LookAsync(request.ID, request.Keys, calls.OptionsOf(context)));
+            await services.Leases.ReadAsync(request.ID, request.Keys, calls.OptionsOf(context)));
         return new LeaseTimeToLiveResponse
         {
             Header = calls.HeaderAt(look.At),

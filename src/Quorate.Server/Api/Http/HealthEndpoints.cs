@@ -66,7 +66,7 @@ internal sealed class HealthEndpoints(HealthCalls health, Responder responder, S
     private async Task SendHealthAsync(HttpContext http, HealthQuery query)
     {
         var illness = await health.FindIllnessAsync(
-            query.Serializable, counts: kind => !query.Excludes(AlarmsEndpoint.NameOf(kind)));
+            query.Serializable, isUnhealthyAlarm: kind => !query.Excludes(AlarmsEndpoint.NameOf(kind)));
         metrics.Checked(ServerMetrics.Health, isGood: illness is null);
         http.Response.StatusCode = illness is null
             ? StatusCodes.Status200OK

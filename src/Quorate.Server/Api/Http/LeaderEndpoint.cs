@@ -37,7 +37,7 @@ internal sealed class LeaderEndpoint(ClusterCalls cluster, Responder responder, 
 
     private async Task HandOverAsync(ClusterRequest request, NodeId target)
     {
-        if (cluster.LeadsHere)
+        if (cluster.IsLeader)
         {
             await RespondAsync(request.Http, await cluster.TransferAsync(target, request.Options));
         }

@@ -29,7 +29,7 @@ internal sealed class RangeReads(
 
         responder.StampRead(http.Response, cluster.Raft, range.At);
         await SendAsync(http, asked, query, range, options.Memory);
-        monitor.Gathered(
+        monitor.LogIfSlowRange(
             new(query.Key, query.RangeEnd), options.Caller, options.Caller.Usage.BodyBytes, options.Deadline.Elapsed);
     }
 

@@ -32,7 +32,7 @@ internal sealed class Redirects(ClusterCalls cluster, Responder responder)
     public async ValueTask<bool> TryRespondAsync(HttpContext http, CallOptions options)
     {
         await cluster.WaitForLeaderAsync(options);
-        if (cluster.LeadsHere)
+        if (cluster.IsLeader)
         {
             return false;
         }

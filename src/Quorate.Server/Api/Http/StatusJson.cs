@@ -97,7 +97,7 @@ internal sealed class StatusJson
         note.At, $"{note.From.Cluster:x32}", $"{note.From.Member.Value:x16}", note.Last.Index.Value,
         note.Last.Term.Value, note.KnownCommitted.Value, note.Doubts, note.Program);
     public DamageReport? Damaged => _status.Damage;
-    public string? Trouble => _services.Cluster.OutageOf(_status)?.Words;
+    public string? Trouble => _services.Cluster.OutageOf(_status)?.Message;
     public bool AuditFailing => _services.Audit?.Error is not null;
     public IEnumerable<string> WaitingFor => _status.WaitingFor;
     public BackupStatusJson? Backup => _services.Backups is { } backups ? BackupStatusJson.Of(backups) : null;

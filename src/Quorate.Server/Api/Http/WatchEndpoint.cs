@@ -76,7 +76,7 @@ internal sealed class WatchEndpoint(
 
         await using var progress = time.CreateTimer(
             static state => ((WatchReader)state!).AskForProgress(), reader, ProgressInterval, ProgressInterval);
-        var news = new WatchNews([], from > 0 ? new Revision(from - 1) : reader.BeganAt);
+        var news = new WatchBatch([], from > 0 ? new Revision(from - 1) : reader.BeganAt);
         for (; news is not null; news = await NextAsync(reader, call, gone))
         {
             Write(response.BodyWriter, news, wantsBase64);
@@ -100,11 +100,11 @@ internal sealed class WatchEndpoint(
         }
     }
 
-    private static async ValueTask<WatchNews?> NextAsync(WatchReader reader, LongCall call, CancellationToken gone)
+    private static async ValueTask<WatchBatch?> NextAsync(WatchReader reader, LongCall call, CancellationToken gone)
     {
         try
         {
-            return await reader.NextNewsAsync(call.Token);
+            return await reader.NextBatchAsync(call.Token);
         }
         catch (OperationCanceledException) when (!gone.IsCancellationRequested)
         {
@@ -112,7 +112,7 @@ internal sealed class WatchEndpoint(
         }
     }
 
-    private static void Write(PipeWriter body, WatchNews news, bool wantsBase64)
+    private static void Write(PipeWriter body, WatchBatch news, bool wantsBase64)
     {
         if (news.Changes.Count == 0)
         {

@@ -13,7 +13,7 @@ internal sealed class FolderListing : IRangeSink
     private readonly List<KeySummary> _keys = [];
     private readonly ReadView _view;
     private readonly PageQuery _query;
-    private byte[]? _folder;
+    private byte[]? _pendingFolder;
 
     private FolderListing(ReadView view, PageQuery query)
     {
@@ -32,11 +32,11 @@ internal sealed class FolderListing : IRangeSink
         var cursor = scanner.Scan(rest, listing);
 
         // TryTake stops the scan at each subfolder. Count that folder's keys, and resume after it.
-        while (listing._folder is { } folder)
+        while (listing._pendingFolder is { } folder)
         {
             var end = KeyRange.PrefixEnd(folder);
             listing._folders.Add(new KeyFolder(Excerpt.OfKey(folder), scanner.Count(new KeySpan(folder, end))));
-            listing._folder = null;
+            listing._pendingFolder = null;
             cursor = scanner.Scan(rest with { Key = end }, listing);
         }
 
@@ -62,7 +62,8 @@ internal sealed class FolderListing : IRangeSink
         var slash = kv.Key[_query.Prefix.Length..].IndexOf((byte)'/');
         if (slash >= 0 && !_query.IsFlat)
         {
-            _folder = kv.Key[..(_query.Prefix.Length + slash + 1)].ToArray();
+            // The key is in a subfolder. Stop the scan, so that Read lists that folder and skips its keys.
+            _pendingFolder = kv.Key[..(_query.Prefix.Length + slash + 1)].ToArray();
             return false;
         }
 

@@ -28,7 +28,8 @@ internal sealed record KeySearch(string Text, bool InValues = false, bool WithDe
         byte[]? cursor = null;
         foreach (var latest in readable.Intersect(query.Rest).SelectMany(view.History.Keys))
         {
-            if (found.Count == query.Limit || visits == VisitsMax || bytes >= BytesMax)
+            var isPageFull = found.Count == query.Limit || visits == VisitsMax || bytes >= BytesMax;
+            if (isPageFull)
             {
                 // The cursor is the shortest prefix of this key that sorts after the previous key.
                 cursor = latest.Key[..(latest.Key.CommonPrefixLength(previous) + 1)].ToArray();

@@ -46,6 +46,8 @@ internal sealed class LockListing : IRangeSink
     public bool TryTake(in StoredKeyValue kv)
     {
         _count++;
+
+        // Insertion sort by create revision, which is the order of the queue. Only the oldest few keys are kept.
         var at = _oldest.Count;
         while (at > 0 && _oldest[at - 1].CreateRevision > kv.CreateRevision)
         {

@@ -23,10 +23,10 @@ internal sealed class ClusterCalls(
     public MemberFigures? FindFigures() => member.FindFigures();
 
     /// <summary>Whether this member is the leader.</summary>
-    public bool LeadsHere => member.Raft.Role == RaftRole.Leader;
+    public bool IsLeader => member.Raft.Role == RaftRole.Leader;
 
     /// <summary>Whether another member is known to be the leader.</summary>
-    public bool FollowsAnother => !LeadsHere && member.Raft.Leader != NodeId.None;
+    public bool FollowsAnother => !IsLeader && member.Raft.Leader != NodeId.None;
 
     /// <summary>
     /// Why this node cannot serve requests; null if it can, or if it is only waiting for a leader to be elected.
@@ -50,7 +50,8 @@ internal sealed class ClusterCalls(
     /// An address change is authorized even without a leader: if all members have moved, they cannot elect one until
     /// their addresses are updated.
     /// </remarks>
-    public async ValueTask<Failure?> AuthorizeChangeAsync(Access access, CallOptions options, bool isMove = false)
+    public async ValueTask<Failure?> AuthorizeChangeAsync(
+        Access access, CallOptions options, bool isAddressChange = false)
     {
         var denial = await auth.AuthorizeAsync(options.Caller, access, options.CallerGone);
         if (denial is not null)
@@ -58,20 +59,21 @@ internal sealed class ClusterCalls(
             return denial;
         }
 
-        // A move is an address change. It skips the catch-up unless another member is known to be the leader.
-        if (isMove && !FollowsAnother)
+        // An address change skips the catch-up unless another member is known to be the leader.
+        if (isAddressChange && !FollowsAnother)
         {
             return null;
         }
 
-        var canProceed = NeedsNoWait(member.Status) || await member.SeesAsync(NeedsNoWait, options);
+        var canProceed = HasLeaderOrIsOutside(member.Status) || await member.SeesAsync(HasLeaderOrIsOutside, options);
         if (!canProceed)
         {
             return Failures.Of(
                 ChangeOutcome.NotDone(ChangeRefusal.NoLeader, "no leader; an election may be in progress"));
         }
 
-        if (!LeadsHere && !IsOutside(member.Status))
+        // A follower catches up, so that the second authorization sees the latest users and roles.
+        if (!IsLeader && !IsOutsideCluster(member.Status))
         {
             var readIndex = await member.ReadIndexAsync(options.Deadline.Left);
             if (Failures.Of(readIndex) is { } notCaughtUp)
@@ -82,10 +84,12 @@ internal sealed class ClusterCalls(
 
         return await auth.AuthorizeAsync(options.Caller, access, options.CallerGone);
 
-        static bool NeedsNoWait(MemberStatus status) => status.Raft.Leader != NodeId.None || IsOutside(status);
+        static bool HasLeaderOrIsOutside(MemberStatus status) =>
+            status.Raft.Leader != NodeId.None || IsOutsideCluster(status);
 
         // An unconfigured or removed node need not wait for a leader, because it rejects every change itself.
-        static bool IsOutside(MemberStatus status) => status.ClusterId == 0 || status.NodeState == NodeState.Removed;
+        static bool IsOutsideCluster(MemberStatus status) =>
+            status.ClusterId == 0 || status.NodeState == NodeState.Removed;
     }
 
     /// <summary>Waits until a leader is known, up to the caller's wait time.</summary>
@@ -152,25 +156,27 @@ internal sealed class ClusterCalls(
             return rejected;
         }
 
-        var begun = await member.BecomeClusterOfOneAsync(add.Name, add.PeerUrls);
-        if (begun.Kind == OutcomeKind.Done)
+        // An unconfigured node is adding itself.
+        var bootstrap = await member.BecomeClusterOfOneAsync(add.Name, add.PeerUrls);
+        if (bootstrap.Kind == OutcomeKind.Done)
         {
-            await member.SeesLeaderAsync(options.Deadline.Left, options.CallerGone);
+            await member.TryWaitForLeaderAsync(options.Deadline.Left, options.CallerGone);
         }
 
-        return await SettleAsync(begun, add.PeerUrls, options);
+        return await WaitForChangedMemberAsync(bootstrap, add.PeerUrls, options);
     }
 
     /// <summary>Changes the membership. Followers forward the change to the leader.</summary>
     /// <returns>The changed member; null if the local status does not show it yet.</returns>
     public async ValueTask<Outcome<MemberInfo?>> ChangeAsync(MemberChange change, bool force, CallOptions options)
     {
-        if (await AuthorizeChangeAsync(Access.Admin, options, isMove: change is MemberChange.Update) is { } rejected)
+        var isAddressChange = change is MemberChange.Update;
+        if (await AuthorizeChangeAsync(Access.Admin, options, isAddressChange) is { } rejected)
         {
             return rejected;
         }
 
-        return await SettleAsync(
+        return await WaitForChangedMemberAsync(
             await member.ChangeAsync(change, force, options.Deadline.Left), UrlsOf(change), options);
     }
 
@@ -195,7 +201,7 @@ internal sealed class ClusterCalls(
     public async ValueTask<Outcome<MemberStatus>> JoinAsync(string name, string peerUrl, CallOptions options)
     {
         var known = member.Status.FindName(name);
-        if (await AuthorizeChangeAsync(Access.Join, options, isMove: known is not null) is { } rejected)
+        if (await AuthorizeChangeAsync(Access.Join, options, isAddressChange: known is not null) is { } rejected)
         {
             return rejected;
         }
@@ -208,6 +214,7 @@ internal sealed class ClusterCalls(
                 + "plaintext with `quorate member update`");
         }
 
+        // Only a known member with a new URL has moved. With the same URL, it is repeating its request.
         MemberChange change = known is null || known.PeerUrls.Contains(peerUrl)
             ? new MemberChange.Add(name, [peerUrl], StaysLearner: false)
             : new MemberChange.Update(known.Id, [peerUrl]);
@@ -226,7 +233,7 @@ internal sealed class ClusterCalls(
         var status = member.Status;
         if (status.Find(target) is { } info && !status.Raft.Config.IsVoter(target))
         {
-            return Failures.OfNoVoter(info);
+            return Failures.OfNonVoter(info);
         }
 
         var why = await member.TransferLeadershipAsync(target, options.Deadline.Left);
@@ -235,7 +242,7 @@ internal sealed class ClusterCalls(
             return Failures.Of(reason);
         }
 
-        await member.SeesLeaderAsync(options.Deadline.Left, options.CallerGone);
+        await member.TryWaitForLeaderAsync(options.Deadline.Left, options.CallerGone);
         return member.Status;
     }
 
@@ -255,12 +262,14 @@ internal sealed class ClusterCalls(
             }
 
             var status = member.Status;
+
+            // A learner gets an error that says how to become a voter.
             return status.Find(status.Raft.Self) is { } self && status.Raft.Config.IsLearner(self.Id)
-                ? Failures.OfNoVoter(self)
+                ? Failures.OfNonVoter(self)
                 : Failures.Of(reason);
         }
 
-        await member.SeesLeaderAsync(options.Deadline.Left, options.CallerGone);
+        await member.TryWaitForLeaderAsync(options.Deadline.Left, options.CallerGone);
         return member.Status;
     }
 
@@ -307,7 +316,7 @@ internal sealed class ClusterCalls(
 
     // Waits until the status shows the changed member. The change is already applied locally, so this takes at most one
     // iteration of the node loop.
-    private async ValueTask<Outcome<MemberInfo?>> SettleAsync(
+    private async ValueTask<Outcome<MemberInfo?>> WaitForChangedMemberAsync(
         ChangeOutcome outcome, IReadOnlyList<string> urls, CallOptions options)
     {
         if (Failures.Of(outcome) is { } rejected)

@@ -39,7 +39,7 @@ internal static class MemberWaits
             && member.Status.NoSpace);
 
     /// <summary>Waits until a leader is known. Returns false on timeout.</summary>
-    public static async Task<bool> SeesLeaderAsync(
+    public static async Task<bool> TryWaitForLeaderAsync(
         this IHostedMember member, TimeSpan timeout, CancellationToken callerGone)
     {
         try

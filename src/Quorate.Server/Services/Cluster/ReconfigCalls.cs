@@ -113,6 +113,7 @@ internal sealed class ReconfigCalls(
     /// <summary>Promotes a learner that has caught up.</summary>
     public async ValueTask<Outcome<MemberStatus>> PromoteAsync(NodeId id, CallOptions options)
     {
+        // A member that was added as a voter and has not started yet is not a learner in etcd's sense.
         if (member.Status.Find(id) is { IsAnnounced: true, StaysLearner: false } voter)
         {
             return Reject(
@@ -136,7 +137,7 @@ internal sealed class ReconfigCalls(
     /// <summary>Transfers leadership to a voter, and waits until it is the leader.</summary>
     public async ValueTask<Outcome<MemberStatus>> MoveLeaderAsync(NodeId target, CallOptions options)
     {
-        if (!cluster.LeadsHere)
+        if (!cluster.IsLeader)
         {
             return Failures.Of(TransferRefusal.NotLeader);
         }

@@ -28,12 +28,12 @@ internal static class ReconfigRules
         }
 
         var newSize = voters.Count + 1;
-        if (!isLearner && CheckStarted(voters, newSize) is { } tooFewStarted)
+        if (!isLearner && CheckMajorityStarted(voters, newSize) is { } tooFewStarted)
         {
             return tooFewStarted;
         }
 
-        return CheckConnected(status, voters, newSize);
+        return CheckMajorityConnected(status, voters, newSize);
     }
 
     /// <summary>Returns an error unless a majority would be started and connected after removing a member.</summary>
@@ -47,13 +47,13 @@ internal static class ReconfigRules
         }
 
         voters.Remove(leaving);
-        if (CheckStarted(voters, voters.Count) is { } tooFewStarted)
+        if (CheckMajorityStarted(voters, voters.Count) is { } tooFewStarted)
         {
             return tooFewStarted;
         }
 
         // Removing a disconnected voter leaves as many connected voters as before.
-        return IsConnected(status, leaving) ? CheckConnected(status, voters, voters.Count) : null;
+        return IsConnected(status, leaving) ? CheckMajorityConnected(status, voters, voters.Count) : null;
     }
 
     /// <summary>
@@ -74,8 +74,9 @@ internal static class ReconfigRules
     private static bool IsConnected(MemberStatus status, MemberInfo member) =>
         !member.IsAnnounced && status.Away.All(away => away.Id != member.Id);
 
-    private static Failure? CheckStarted(List<MemberInfo> voters, int size)
+    private static Failure? CheckMajorityStarted(List<MemberInfo> voters, int size)
     {
+        // An announced member has been registered, but has not started yet.
         var started = voters.Count(static voter => !voter.IsAnnounced);
         if (started > size / 2)
         {
@@ -85,7 +86,7 @@ internal static class ReconfigRules
         return Reject(TooFewStarted, $"only {started} of {size} voters would be started, which is not a majority");
     }
 
-    private static Failure? CheckConnected(MemberStatus status, List<MemberInfo> voters, int size)
+    private static Failure? CheckMajorityConnected(MemberStatus status, List<MemberInfo> voters, int size)
     {
         var connected = voters.Count(voter => IsConnected(status, voter));
         if (connected > size / 2)

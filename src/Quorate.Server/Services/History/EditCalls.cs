@@ -94,9 +94,9 @@ internal sealed class EditCalls(KvCalls kv, HistoryCalls history)
             // If the next plan is the same, the conflict was irrelevant, and EditAttempts narrows what the commit
             // checks.
             attempts.Conflict = error.Result?.Conflict;
-            var isOutdated = error.Code == FailureCode.LeaseNotFound
+            var isPlanOutdated = error.Code == FailureCode.LeaseNotFound
                 || error.Result?.Error is ApplyError.Conflict or ApplyError.BaseCompacted;
-            if (!isOutdated)
+            if (!isPlanOutdated)
             {
                 return error;
             }
@@ -117,7 +117,7 @@ internal sealed class EditCalls(KvCalls kv, HistoryCalls history)
                 return plan.Fault is { } fault
                     ? HistoryFailures.Of(fault, context.View.Revision)
                     : new PendingCopy<EditResult>(
-                        ShownBytes(plan), () => ResultOf(context.View, edit, plan) with { Preview = [] });
+                        ResponseBytesOf(plan), () => ResultOf(context.View, edit, plan) with { Preview = [] });
             });
 
     /// <summary>Returns the keys that a plan would skip, for a client that writes the others itself.</summary>
@@ -132,7 +132,8 @@ internal sealed class EditCalls(KvCalls kv, HistoryCalls history)
                     () => new(context.View.Revision, Revision: 0, [], skipped, []) { SkippedCount = skipped.Count });
             });
 
-    private static long ShownBytes(EditPlan plan) => HistoryCalls.Copies * (plan.Changes.Bytes + plan.SkippedBytes);
+    private static long ResponseBytesOf(EditPlan plan) =>
+        HistoryCalls.Copies * (plan.Changes.Bytes + plan.SkippedBytes);
 
     private static EditResult ResultOf(ReadView view, KeyEdit edit, EditPlan plan)
     {
@@ -170,7 +171,7 @@ internal sealed class EditCalls(KvCalls kv, HistoryCalls history)
         byte[] id = [];
         if (!isDryRun && !options.RequestId.IsEmpty)
         {
-            var stored = FindEarlier(view, edit, options, out id);
+            var stored = FindStoredResult(view, edit, options, out id);
             if (stored is { } earlier)
             {
                 return Failures.Of(earlier) is { } failure ? failure : Replay(view, earlier.Revision.Value);
@@ -194,7 +195,7 @@ internal sealed class EditCalls(KvCalls kv, HistoryCalls history)
 
         // Estimate the memory needed. The commit counts twice, because it exists both as objects and as bytes.
         return new PendingCopy<Planned>(
-            ShownBytes(plan) + (isDryRun ? 0 : 2 * plan.Bytes),
+            ResponseBytesOf(plan) + (isDryRun ? 0 : 2 * plan.Bytes),
             () => new(
                 ResultOf(view, edit, plan) with { IsNarrowed = attempts.IsNarrowed },
                 isDryRun ? null : plan.ToCommit(), id));
@@ -203,7 +204,7 @@ internal sealed class EditCalls(KvCalls kv, HistoryCalls history)
     // Returns the stored result of an earlier attempt at this edit. If there is none, returns null and sets id to an
     // unused request id. An attempt that failed with LeaseNotFound wrote nothing, but its id cannot be used again. The
     // next attempt's id is the hash of that id, so the search follows this chain of hashes.
-    private static ApplyResult? FindEarlier(ReadView view, KeyEdit edit, CallOptions options, out byte[] id)
+    private static ApplyResult? FindStoredResult(ReadView view, KeyEdit edit, CallOptions options, out byte[] id)
     {
         id = [.. SHA256.HashData(edit.Identify()), .. options.RequestId.Span];
         ApplyResult? earlier;
@@ -220,6 +221,8 @@ internal sealed class EditCalls(KvCalls kv, HistoryCalls history)
     private static PendingCopy<Planned> Replay(ReadView view, long revision)
     {
         var history = view.History;
+
+        // Rebuild the result from the revision's changes, for the keys whose history still reaches back before it.
         var kept = ChangeSource.Of(view, revision).Select(VersionPair.Of)
             .Where(pair => history.FloorOf(pair.Key, []) < revision && (pair.Before ?? pair.After) is not null);
         var changes = VersionSelection.OfEdit([.. kept.Take(EditPlan.KeysMax)]);

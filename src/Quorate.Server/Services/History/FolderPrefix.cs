@@ -29,6 +29,7 @@ internal static class FolderPrefix
     public static List<string> Check(
         KeyEdit edit, IEnumerable<Name> puts, IEnumerable<Name> deletes, Predicate<Name> exists) => edit switch
         {
+            // Check the source keys that are copied or moved, and then the destination keys that are pruned.
             KeyEdit.Copy { IsPrefix: true, Source: var source, Destination: var destination } =>
             [
                 .. CheckCopy(
@@ -37,6 +38,8 @@ internal static class FolderPrefix
                 .. CheckSelection(
                     destination, Under(destination, deletes), folder => Under(folder, puts).Any() || exists(folder)),
             ],
+
+            // Any other edit is checked only if its range is exactly a prefix.
             { Reads: [var keys] } when keys.RangeEnd.Span.SequenceEqual(KeyRange.PrefixEnd(keys.Key.Span)) =>
                 CheckSelection(keys.Key, puts.Concat(deletes), exists),
             _ => [],

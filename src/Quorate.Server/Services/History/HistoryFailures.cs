@@ -23,7 +23,7 @@ internal static class HistoryFailures
     public static Failure KeepsChanging { get; } =
         Conflict("another client keeps changing the keys", "try again, or find that client with `quorate history`")
             with
-        { HarmlessToRepeat = true };
+        { IsSafeToRetry = true };
 
     public static Failure? Validate(KeySpan keys)
     {
@@ -65,6 +65,8 @@ internal static class HistoryFailures
             : "the source and the destination are the same key"),
         KeyEdit.Copy { Prunes: true } and not KeyEdit.Copy { IsPrefix: true, Overwrites: true } =>
             Failure.Invalid("prune needs prefix and overwrite"),
+
+        // The ranges that an edit reads are the scope of its rules. Without any, the scope is the whole store.
         _ => (edit.Reads is [var keys] ? Validate(keys) : null)
             ?? Validate(edit.Rules, edit.Reads is [] ? [KeyEdit.AllKeys] : edit.Reads),
     };
@@ -176,6 +178,8 @@ internal static class HistoryFailures
 
     private static Failure NotAllKept(HistoryFault fault)
     {
+        // The fault's key, if any, is a prefix whose history is kept. The suggested command uses a placeholder if that
+        // prefix cannot be shown exactly, or would be parsed as a flag.
         var prefix = Show(fault.Key);
         var canBeTyped = Encoding.UTF8.GetBytes(prefix).AsSpan().SequenceEqual(fault.Key) && !prefix.StartsWith('-');
         var word = canBeTyped ? TypedCommand.Word(prefix) : "PREFIX";

@@ -11,7 +11,7 @@ internal static class OrleansKeys
     /// <summary>Under a custom prefix, the version key is recognized by the readable rows beside it.</summary>
     public static bool IsMembership(ReadOnlySpan<byte> key, ReadView? view)
     {
-        var folder = Split(key, out var name);
+        var folder = ParentOf(key, out var name);
         if (!name.SequenceEqual("version"u8))
         {
             return IsRow(key);
@@ -22,7 +22,7 @@ internal static class OrleansKeys
 
     /// <summary>The version key of the table that has this row; null if the key is not a row.</summary>
     public static KeySpan? FindVersionOf(ReadOnlySpan<byte> key) =>
-        IsRow(key) ? new KeySpan((byte[])[.. Split(Split(key, out _), out _), .. "/version"u8]) : null;
+        IsRow(key) ? new KeySpan((byte[])[.. ParentOf(ParentOf(key, out _), out _), .. "/version"u8]) : null;
 
     private static bool HasRows(ReadView? view, byte[] prefix) => view is not null
         && view.Scope?.CanRead(prefix, KeyRange.PrefixEnd(prefix)) != false
@@ -31,15 +31,15 @@ internal static class OrleansKeys
     // A row is named IP:PORT@GENERATION.
     private static bool IsRow(ReadOnlySpan<byte> key)
     {
-        var folder = Split(key, out var name);
-        var table = Split(folder, out var kind);
+        var folder = ParentOf(key, out var name);
+        var table = ParentOf(folder, out var kind);
         var isInRowFolder = IsTable(table) && (kind.SequenceEqual("silos"u8) || kind.SequenceEqual("heartbeats"u8));
         return isInRowFolder && name.Contains((byte)':') && name.Contains((byte)'@');
     }
 
-    private static bool IsTable(ReadOnlySpan<byte> folder) => Split(folder, out _).EndsWith("/clusters"u8);
+    private static bool IsTable(ReadOnlySpan<byte> folder) => ParentOf(folder, out _).EndsWith("/clusters"u8);
 
-    private static ReadOnlySpan<byte> Split(ReadOnlySpan<byte> path, out ReadOnlySpan<byte> name)
+    private static ReadOnlySpan<byte> ParentOf(ReadOnlySpan<byte> path, out ReadOnlySpan<byte> name)
     {
         var slash = path.LastIndexOf((byte)'/');
         name = path[(slash + 1)..];

@@ -15,10 +15,10 @@ internal sealed class ClaimConflicts(Authorizer auth, Attempts attempts, WritePi
         var options = proposal.Options;
         while (outcome.Rejected?.Result is { Claims: { } claims } result)
         {
-            var blocking = await FindRevocableAsync(proposal.Valid.Command, result.Error, claims, options);
-            if (blocking.Count > 0)
+            var revocable = await FindRevocableAsync(proposal.Valid.Command, result.Error, claims, options);
+            if (revocable.Count > 0)
             {
-                var hasRevoked = await RevokeAsync(blocking, options);
+                var hasRevoked = await RevokeAsync(revocable, options);
                 if (!hasRevoked || options.Deadline.IsOver)
                 {
                     return Failures.Of(RefusalReason.Overloaded);
@@ -50,14 +50,18 @@ internal sealed class ClaimConflicts(Authorizer auth, Attempts attempts, WritePi
         return outcome;
     }
 
+    // Returns the claims that this command may revoke in order to proceed; empty if it must wait or fail.
     private async ValueTask<List<Claim>> FindRevocableAsync(
         Command command, ApplyError error, ClaimTable claims, CallOptions options)
     {
         var ofUsers = claims.Claims.Where(static claim => !claim.IsByAdmin);
         return error switch
         {
-            ApplyError.Pinned when await FindCompactionAsync(command, options) is { } revision
+            // A compaction revokes the pins below its revision, unless one of them is an administrator's.
+            ApplyError.Pinned when await FindCompactRevisionAsync(command, options) is { } revision
                 && revision <= claims.AdminPinRevision => [.. claims.PinsBelow(revision)],
+
+            // At the limit, an administrator's claim replaces one user's claim of the same kind.
             ApplyError.TooManyClaims when auth.IsRoot(options.Caller) && command is ClaimCommand wanted =>
                 [.. ofUsers.Where(claim => claim.Terms.IsPin == wanted.IsPin).TakeLast(1)],
 
@@ -71,7 +75,7 @@ internal sealed class ClaimConflicts(Authorizer auth, Attempts attempts, WritePi
 
     // Returns the revision that a command compacts to, or null if it must respect pins. Without authentication, a pin
     // may be the administrator's own, so a compaction overrides it only if the store is out of space.
-    private async ValueTask<long?> FindCompactionAsync(Command command, CallOptions options)
+    private async ValueTask<long?> FindCompactRevisionAsync(Command command, CallOptions options)
     {
         await reads.Values.Scheduler.SwitchToAsync(WorkKind.Read);
         if (!reads.Open(Privilege.Root, options.Caller).TryGet(out var opened, out _))
@@ -90,9 +94,16 @@ internal sealed class ClaimConflicts(Authorizer auth, Attempts attempts, WritePi
         };
     }
 
+    // Releases the claims with the node's permissions. Returns whether at least one release succeeded.
     private async Task<bool> RevokeAsync(List<Claim> claims, CallOptions options)
     {
-        options = options with { RequestId = default, WriteId = null, Caller = Caller.Node, WaitsForSpace = true };
+        options = options with
+        {
+            RequestId = default,
+            WriteId = null,
+            Caller = Caller.Node,
+            RetriesWhenOverloaded = true,
+        };
         var outcomes = await Task.WhenAll(claims.Select(async claim =>
         {
             var release = new ReleaseCommand(claim.Terms.TransactionId, claim.GrantedAt);
@@ -102,10 +113,11 @@ internal sealed class ClaimConflicts(Authorizer auth, Attempts attempts, WritePi
     }
 
     // A write to a reserved key waits here before it is proposed again, so that its caller sees a delay and no error.
+    // Returns true once the claims have changed, and false at the deadline or if this member cannot serve.
     private async ValueTask<bool> WaitForChangeAsync(ClaimTable claims, CallOptions options)
     {
         var local = options with { Level = ReadLevel.Stale, Unsent = null };
-        while (await attempts.PauseAsync(options))
+        while (await attempts.WaitToPollAsync(options))
         {
             var opened = await reads.OpenAsync(Privilege.AnyUser, local);
             if (!opened.TryGet(out var view, out _))

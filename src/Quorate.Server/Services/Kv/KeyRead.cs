@@ -18,6 +18,7 @@ internal readonly struct KeyRead(byte[] key) : IRead<Found>
     /// <inheritdoc/>
     public ValueTask<Outcome<Found>> RunAsync(ReadContext context)
     {
+        // Fast path for a value that is in memory. A cold value may have to be read from disk.
         if (ResidentGet.TryCopy(context.View, key, out var kv, out var miss))
         {
             return new(new Found(kv.HasValue, kv.GetValueOrDefault(), context.At));

@@ -62,7 +62,8 @@ internal readonly struct RangeRead(RangeQuery query, IResponseSink sink) : IRead
 
         public bool TryTake(in StoredKeyValue kv)
         {
-            if ((_bytes += BytesPerKey + kv.Key.Length + kv.Value.Length) >= StepBytes)
+            _bytes += BytesPerKey + kv.Key.Length + kv.Value.Length;
+            if (_bytes >= StepBytes)
             {
                 _bytes = 0;
                 ReadPacing.Yield();

@@ -106,7 +106,7 @@ internal sealed class RangeReading
     // If a query has a sort target but no sort order, etcd sorts only the first limit + 1 keys of the range. Such a
     // read cannot be resumed with a cursor. This method shortens the range to those keys, so that an ordinary sorted
     // read, which can be resumed, returns the same result as etcd.
-    private static RangeQuery Cut(ReadView view, in RangeQuery query)
+    private static RangeQuery TruncateBeforeSorting(ReadView view, in RangeQuery query)
     {
         if (!query.CutsBeforeSorting)
         {
@@ -121,10 +121,10 @@ internal sealed class RangeReading
 
     private Outcome<RangeResult> ReadPiece(ReadView view, IRangeSink sink)
     {
-        var tally = new Tally(sink);
+        var counter = new CountingSink(sink);
         try
         {
-            var outcome = RangeRead.Read(view, NextPiece, tally);
+            var outcome = RangeRead.Read(view, NextPiece, counter);
             if (outcome.TryGet(out var piece, out _))
             {
                 Advance(piece);
@@ -132,14 +132,14 @@ internal sealed class RangeReading
 
             return outcome;
         }
-        catch (Exception fault) when (fault is StorageException or BlockingReadException && tally.Taken > 0)
+        catch (Exception fault) when (fault is StorageException or BlockingReadException && counter.Taken > 0)
         {
             // The read failed after the sink had received some keys. Rethrowing causes a retry, so first move the
             // cursor past those keys, or they would be delivered twice. If moving the cursor fails, return an error,
             // which is not retried.
             try
             {
-                Advance(view.Range(_rest with { Limit = tally.Taken }, new NullSink()));
+                Advance(view.Range(_rest with { Limit = counter.Taken }, new NullSink()));
             }
             catch (StorageException again)
             {
@@ -188,7 +188,7 @@ internal sealed class RangeReading
                     return new(error);
                 }
 
-                var reading = new RangeReading(context, Cut(view, query)) { Count = counted?.Count };
+                var reading = new RangeReading(context, TruncateBeforeSorting(view, query)) { Count = counted?.Count };
                 if (isPinned)
                 {
                     // The reading now owns the view, so the finally block must not dispose it.
@@ -205,7 +205,7 @@ internal sealed class RangeReading
         }
     }
 
-    private sealed class Tally(IRangeSink sink) : IRangeSink
+    private sealed class CountingSink(IRangeSink sink) : IRangeSink
     {
         public long Taken { get; private set; }
 

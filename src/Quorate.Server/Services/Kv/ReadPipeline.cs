@@ -45,7 +45,7 @@ internal sealed class ReadPipeline(
         // The read may have to wait for this member to catch up, or in the queue of expensive reads. No view stays open
         // during a wait. Opening a new view afterwards is safe, because it is at least as fresh.
         var hasCaughtUp = false;
-        var hasTurn = false;
+        var hasWaitedInQueue = false;
         while (error is null)
         {
             var age = TRead.ReportsAge ? ReadPoint.AgeOf(member, options.Level) : null;
@@ -61,11 +61,11 @@ internal sealed class ReadPipeline(
                 error = await auth.AuthorizeAsync(options.Caller, read.Needed);
                 hasCaughtUp = true;
             }
-            else if (!hasTurn && CloseIfQueued<TRead, T>(read, view, ref options))
+            else if (!hasWaitedInQueue && CloseViewIfMustQueue<TRead, T>(read, view, ref options))
             {
-                error = await WaitForTurnAsync(options);
-                hasTurn = true;
-                options = options with { IsLarge = true };
+                error = await WaitInQueueAsync(options);
+                hasWaitedInQueue = true;
+                options = options with { MayBuildLargeResponse = true };
             }
             else
             {
@@ -168,11 +168,11 @@ internal sealed class ReadPipeline(
 
     // Returns whether the read must be queued, and disposes the view if so. A read is queued if it is expensive, or if
     // it is large and many responses are still unsent.
-    private static bool CloseIfQueued<TRead, T>(TRead read, ReadView view, ref CallOptions options)
+    private static bool CloseViewIfMustQueue<TRead, T>(TRead read, ReadView view, ref CallOptions options)
         where TRead : struct, IRead<T>
     {
         // This starts as true so that the view is also disposed if the estimate throws.
-        var isQueued = true;
+        var mustQueue = true;
         try
         {
             var cost = read.EstimateCost(view, options);
@@ -181,12 +181,12 @@ internal sealed class ReadPipeline(
                 options = options with { IsExpensive = true };
             }
 
-            isQueued = options.IsExpensive || (cost == ReadCost.Large && options.Unsent is { AreMany: true });
-            return isQueued;
+            mustQueue = options.IsExpensive || (cost == ReadCost.Large && options.Unsent is { AreMany: true });
+            return mustQueue;
         }
         finally
         {
-            if (isQueued)
+            if (mustQueue)
             {
                 view.Dispose();
             }
@@ -200,7 +200,7 @@ internal sealed class ReadPipeline(
             return stall;
         }
 
-        var outcome = await attempts.SettleAsync(default(ReadIndexRequest), first, options);
+        var outcome = await attempts.RetryRejectedAsync(default(ReadIndexRequest), first, options);
         return RecordConfirmation(outcome, keys, options);
     }
 
@@ -208,14 +208,14 @@ internal sealed class ReadPipeline(
     {
         if (outcome.Confirmed && options.Level != ReadLevel.Stale)
         {
-            freshness.OnProved(options.Deadline);
+            freshness.OnProvedCurrent(options.Deadline);
         }
 
-        monitor.Confirmed(outcome, keys, options);
-        return Failures.Of(outcome) is { } error ? causes.Note(error, options.Deadline.Elapsed) : null;
+        monitor.RecordRead(outcome, keys, options);
+        return Failures.Of(outcome) is { } error ? causes.AddCause(error, options.Deadline.Elapsed) : null;
     }
 
-    private async ValueTask<Failure?> WaitForTurnAsync(CallOptions options)
+    private async ValueTask<Failure?> WaitInQueueAsync(CallOptions options)
     {
         if (options.Unsent is { } unsent)
         {

@@ -77,7 +77,7 @@ internal sealed class StoreQuota(IHostedMember member, TenantSpace tenants, long
         // The state machine would reject this write because of the NOSPACE alarm, so reject it before it takes WAL
         // space. A write with a request id is exempt: it may be a retry, and must then get its original result from the
         // state machine.
-        if (view.Alarms.StopsPuts && options.RequestId.IsEmpty && IsShortage(view.Alarms))
+        if (view.Alarms.StopsPuts && options.RequestId.IsEmpty && HasSelfClearingAlarm(view.Alarms))
         {
             return new(WriteFit.Shortage);
         }
@@ -85,7 +85,7 @@ internal sealed class StoreQuota(IHostedMember member, TenantSpace tenants, long
         var result = ReserveIfFits(command, requestCost, options, view, out reserved);
 
         // A retry of an applied write needs no space: the state machine returns the stored result and writes nothing.
-        if (result.Fit != WriteFit.Fits && IsRepeated(options, view))
+        if (result.Fit != WriteFit.Fits && IsRetryOfAppliedWrite(options, view))
         {
             return new(WriteFit.Fits);
         }
@@ -95,7 +95,7 @@ internal sealed class StoreQuota(IHostedMember member, TenantSpace tenants, long
 
     /// <summary>Counts a write that is rejected because it does not fit, and returns its error.</summary>
     public Failure OnRejected(Command command, Caller caller, QuotaResult result) =>
-        tenants.OnRejected(command, caller, result.PolicyError ?? Failures.OfSize);
+        tenants.OnRejected(command, caller, result.PolicyError ?? Failures.QuotaExceeded);
 
     /// <summary>Returns the command that raises this member's NOSPACE alarm, or null if the alarm is active.</summary>
     public AlarmCommand? FindAlarmToRaise()
@@ -119,8 +119,9 @@ internal sealed class StoreQuota(IHostedMember member, TenantSpace tenants, long
     }
 
     // Whether the store has the result of an earlier attempt, so that apply returns it and writes nothing.
-    private static bool IsRepeated(CallOptions options, ReadView view)
+    private static bool IsRetryOfAppliedWrite(CallOptions options, ReadView view)
     {
+        // A write id is a slot (Session) and a sequence number (Request), which rises with each of the slot's writes.
         if (options.WriteId is { } id)
         {
             if (WriteIds.HeadOf(id) is not { } head)
@@ -139,7 +140,7 @@ internal sealed class StoreQuota(IHostedMember member, TenantSpace tenants, long
 
     // Whether a self-clearing NOSPACE alarm is active. Alarms that an operator must disarm are ignored here. A put sent
     // right after the disarm must succeed, even if this member has not applied the disarm yet.
-    private static bool IsShortage(AlarmTable alarms) =>
+    private static bool HasSelfClearingAlarm(AlarmTable alarms) =>
         alarms.Alarms.Any(alarm => alarm.Kind == AlarmKind.NoSpace && alarms.ClearsItself(alarm));
 
     // Checks the space of the tenant (a prefix or user with a policy) before the store's quota, so that a tenant's
@@ -153,6 +154,7 @@ internal sealed class StoreQuota(IHostedMember member, TenantSpace tenants, long
         TenantReservation tenant = default;
         if (space is not null && !tenants.TryReserve(command, options, view, space, out tenant, out var error))
         {
+            // Without an error, the tenant is only short of space for now.
             return new(error is null ? WriteFit.Waits : WriteFit.OverLimit, error);
         }
 

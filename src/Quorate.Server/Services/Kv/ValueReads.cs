@@ -66,7 +66,7 @@ internal sealed class ValueReads(WorkScheduler scheduler, TimeProvider time, ILo
             return rejection;
         }
 
-        if (TryClaimLog(ref _sizeLoggedAt))
+        if (TryTakeLogPermit(ref _sizeLoggedAt))
         {
             logger.ResponseTooLarge(options.Caller.ToString(), budget);
         }
@@ -99,6 +99,7 @@ internal sealed class ValueReads(WorkScheduler scheduler, TimeProvider time, ILo
         {
             if (!isCold)
             {
+                // An expensive read is already scheduled apart from short requests, so it may block.
                 return new(options.IsExpensive ? read(state) : RunWithoutBlocking(state, read));
             }
         }
@@ -127,12 +128,13 @@ internal sealed class ValueReads(WorkScheduler scheduler, TimeProvider time, ILo
     /// <summary>Logs a failed read, and returns the error for the client, which names no file.</summary>
     public Failure Report(Exception fault)
     {
+        // MayPass marks an I/O error, which may be transient. The member logs lasting damage itself.
         if (fault is DamageException { MayPass: false })
         {
             return Failures.DamagedValue;
         }
 
-        if (TryClaimLog(ref _errorLoggedAt))
+        if (TryTakeLogPermit(ref _errorLoggedAt))
         {
             logger.ValueNotRead((fault.InnerException as StorageException ?? fault).Message);
         }
@@ -157,7 +159,7 @@ internal sealed class ValueReads(WorkScheduler scheduler, TimeProvider time, ILo
         // Add the expected response size to the connection's send backlog before reading. Otherwise backpressure would
         // begin only when the first read ends, and all of the connection's reads could have started by then.
         var expected = options.Memory?.Bytes ?? 0;
-        options.Unsent?.CountDiskRead(1, options.IsLarge, expected);
+        options.Unsent?.CountDiskRead(1, options.MayBuildLargeResponse, expected);
         try
         {
             var kind = options.IsExpensive ? WorkKind.Scan : WorkKind.Lookup;
@@ -177,11 +179,12 @@ internal sealed class ValueReads(WorkScheduler scheduler, TimeProvider time, ILo
         }
         finally
         {
-            options.Unsent?.CountDiskRead(-1, options.IsLarge, expected);
+            options.Unsent?.CountDiskRead(-1, options.MayBuildLargeResponse, expected);
         }
     }
 
-    private bool TryClaimLog(ref long loggedAt)
+    // Returns true for at most one caller per LogInterval. A timestamp of 0 means that nothing was logged yet.
+    private bool TryTakeLogPermit(ref long loggedAt)
     {
         var last = Volatile.Read(ref loggedAt);
         if (last != 0 && time.GetElapsedTime(last) < LogInterval)

@@ -54,7 +54,7 @@ internal sealed class LeaseCalls(IHostedMember member, KvCalls kv, UserLimits li
                 return invalid;
             }
 
-            return ToLease(await kv.Writes.ProposeAsync(renewal, options with { WaitsForSpace = true }));
+            return ToLease(await kv.Writes.ProposeAsync(renewal, options with { RetriesWhenOverloaded = true }));
         }
         finally
         {
@@ -67,9 +67,9 @@ internal sealed class LeaseCalls(IHostedMember member, KvCalls kv, UserLimits li
         id == 0 ? NoLease : await kv.WriteAsync(new LeaseRevokeCommand(id), options);
 
     /// <summary>
-    /// Reads a lease, optionally with its keys. <see cref="LeaseLook.Found"/> is null if it does not exist.
+    /// Reads a lease, optionally with its keys. <see cref="LeaseLookup.Found"/> is null if it does not exist.
     /// </summary>
-    public async ValueTask<Outcome<LeaseLook>> LookAsync(long id, bool withKeys, CallOptions options)
+    public async ValueTask<Outcome<LeaseLookup>> ReadAsync(long id, bool withKeys, CallOptions options)
     {
         var opened = await kv.ViewAsync(Privilege.AnyUser, options);
         if (!opened.TryGet(out var view, out var rejected))
@@ -84,7 +84,7 @@ internal sealed class LeaseCalls(IHostedMember member, KvCalls kv, UserLimits li
         {
             if (!view.Leases.TryGet(id, out var lease))
             {
-                return new LeaseLook(Found: null, view.Revision, []);
+                return new LeaseLookup(Found: null, view.Revision, []);
             }
 
             if (withKeys && Authorizer.CheckLeases(options.Caller, [id], view) is { } denial)
@@ -92,7 +92,8 @@ internal sealed class LeaseCalls(IHostedMember member, KvCalls kv, UserLimits li
                 return denial;
             }
 
-            return new LeaseLook(FindLeft(lease, view.Revision), view.Revision, withKeys ? view.FindLeased([id]) : []);
+            return new LeaseLookup(
+                WithTimeLeft(lease, view.Revision), view.Revision, withKeys ? view.FindLeased([id]) : []);
         }
     }
 
@@ -125,7 +126,7 @@ internal sealed class LeaseCalls(IHostedMember member, KvCalls kv, UserLimits li
             }
         }
 
-        var found = leases.Select(lease => FindLeft(lease, at));
+        var found = leases.Select(lease => WithTimeLeft(lease, at));
         return ([.. found.OrderBy(static each => (each.SecondsLeft, each.Lease.RenewedAt))], at);
     }
 
@@ -142,7 +143,7 @@ internal sealed class LeaseCalls(IHostedMember member, KvCalls kv, UserLimits li
     // Doubles the counter, clears the sign bit and sets the lowest bit, so that an id is always positive.
     private long NextId() => (long)((Interlocked.Increment(ref _lastId) << 2) >> 1) | 1;
 
-    private LeaseFound FindLeft(in Lease lease, Revision at) =>
+    private LeaseFound WithTimeLeft(in Lease lease, Revision at) =>
         new(lease, Math.Max(0, member.SecondsLeft(lease)), at);
 }
 
@@ -156,4 +157,4 @@ internal readonly record struct LeaseFound(Lease Lease, long SecondsLeft, Revisi
 /// <param name="Found">The lease, or null.</param>
 /// <param name="At">The store's revision.</param>
 /// <param name="Keys">Its keys, if they were requested.</param>
-internal readonly record struct LeaseLook(LeaseFound? Found, Revision At, IReadOnlyList<byte[]> Keys);
+internal readonly record struct LeaseLookup(LeaseFound? Found, Revision At, IReadOnlyList<byte[]> Keys);

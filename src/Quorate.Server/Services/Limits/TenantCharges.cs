@@ -87,6 +87,7 @@ internal ref struct TenantCharges(SpaceBudget budget, ReadView view, bool isUser
 
     private void Charge(int account, long stored, long inMemory)
     {
+        // Neither the key nor the caller has a limit.
         if (account == SpaceShares.Unlimited && !isUserLimited)
         {
             return;

@@ -22,7 +22,7 @@ internal sealed class TenantSpace(UserRules users, LimitRejections rejections, L
     private const double BytesPerRequest = 256 << 10;
 
     // For how long a write with an unknown outcome counts as in flight.
-    private static readonly TimeSpan Doubt = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan UnknownOutcomeHold = TimeSpan.FromSeconds(1);
 
     // See SpaceVerdict.WaitBriefly.
     private static readonly TimeSpan BriefWait = TimeSpan.FromMilliseconds(500);
@@ -62,13 +62,13 @@ internal sealed class TenantSpace(UserRules users, LimitRejections rejections, L
             // Count the whole write as in flight for the account that it adds most to. A value that ignore_value copies
             // may still grow before the write is applied, so add an allowance for it.
             var weight = int.CreateSaturating(charges.Total + (charges.CopiesValue ? CopiedValueBytes : 0));
-            return TryEnter(new(account, weight), budget, out reserved);
+            return TryAddInFlight(new(account, weight), budget, out reserved);
         }
 
         // The write does not fit. It fails at once if apply would reject it anyway, for an alarm or a prefix's limit.
         if (view.Alarms.StopsPuts)
         {
-            error = Failures.OfSize;
+            error = Failures.QuotaExceeded;
         }
         else if (options is { WriteId: null, RequestId.IsEmpty: true } && command is PutCommand put
             && LimitForecast.Of(put, view) is { } limit)
@@ -134,10 +134,12 @@ internal sealed class TenantSpace(UserRules users, LimitRejections rejections, L
     private ref long InFlightOf(int account) => ref _inFlight[account + 1];
 
     // Counts a write as in flight, unless too many bytes already are.
-    private bool TryEnter(TenantReservation write, SpaceBudget budget, out TenantReservation reserved)
+    private bool TryAddInFlight(TenantReservation write, SpaceBudget budget, out TenantReservation reserved)
     {
         var own = Interlocked.Add(ref InFlightOf(write.Account), write.Bytes);
         var all = Interlocked.Add(ref _allInFlight, write.Bytes);
+
+        // Each account may always have one write in flight, even one that is larger than the window.
         var isOnlyWriteOfAccount = own == write.Bytes;
         var fits = isOnlyWriteOfAccount
             || (all <= budget.Storage.Capacity / WindowShare && own <= budget.Storage.FreeBytesOf(write.Account));
@@ -154,7 +156,7 @@ internal sealed class TenantSpace(UserRules users, LimitRejections rejections, L
 
     private async Task ReleaseLaterAsync(TenantReservation reserved)
     {
-        await Task.Delay(Doubt, time);
+        await Task.Delay(UnknownOutcomeHold, time);
         Release(reserved);
     }
 }

@@ -75,6 +75,7 @@ internal sealed class Throttle(TimeProvider time)
                 return delay;
             }
 
+            // The schedule is full. Spread further requests over the upper half of the maximum delay.
             _overflowMs = (_overflowMs + 1) % (DelayMsMax / 2);
             return DelayMsMax - _overflowMs;
         }

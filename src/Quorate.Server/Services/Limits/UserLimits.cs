@@ -78,10 +78,14 @@ internal sealed class UserLimits(
     {
         var name = UserRules.NameOf(options.Caller);
         var limit = rules.Find(options.Caller);
-        var hasBegun = _leases.TryBegin(name, limit?.Policy.MaxLeases ?? 0);
-        if (!hasBegun && await BeginAtLimitAsync(name, limit!, options) is { } error)
+        var isReserved = _leases.TryBegin(name, limit?.Policy.MaxLeases ?? 0);
+        if (!isReserved)
         {
-            return error;
+            var error = await ReserveAfterRecountAsync(name, limit!, options);
+            if (error is not null)
+            {
+                return error;
+            }
         }
 
         // This stays Unknown if the write throws, and becomes null if it succeeds.
@@ -129,16 +133,16 @@ internal sealed class UserLimits(
 
     // Recounts the leases of a caller that seems to be at its limit: expired and revoked leases stay counted until a
     // sweep. Returns null if the grant may proceed, and it then counts as in progress.
-    private async ValueTask<Failure?> BeginAtLimitAsync(string name, UserLimit limit, CallOptions options)
+    private async ValueTask<Failure?> ReserveAfterRecountAsync(string name, UserLimit limit, CallOptions options)
     {
-        if (await SweepAndBeginAsync(name, limit))
+        if (await SweepAndTryReserveAsync(name, limit))
         {
             return null;
         }
 
         // Catch up with the leader and count again: the caller may have just revoked a lease through another member.
         await reads.RequestReadIndexAsync(options);
-        if (await SweepAndBeginAsync(name, limit))
+        if (await SweepAndTryReserveAsync(name, limit))
         {
             return null;
         }
@@ -146,7 +150,7 @@ internal sealed class UserLimits(
         // A user's leases are recounted only at a limited rate, so the count may still include leases that have ended.
         // Wait, then check the limit once more.
         await DelayAsync(options.Caller, limit.Rejecting, bytes: 0, options.Deadline.Left);
-        if (await SweepAndBeginAsync(name, limit))
+        if (await SweepAndTryReserveAsync(name, limit))
         {
             return null;
         }
@@ -154,7 +158,7 @@ internal sealed class UserLimits(
         return rejections.Count(options.Caller, limit.TooManyLeases);
     }
 
-    private async ValueTask<bool> SweepAndBeginAsync(string name, UserLimit limit)
+    private async ValueTask<bool> SweepAndTryReserveAsync(string name, UserLimit limit)
     {
         if (_leases.Of(name) > LeaseCounts.CheapLeasesMax)
         {
@@ -167,6 +171,7 @@ internal sealed class UserLimits(
 
     private async ValueTask DelayAsync(Caller caller, Throttle throttle, long bytes, TimeSpan timeLeft)
     {
+        // A delayed request holds its memory, so skip the delay when memory is scarce.
         if (memory.IsTight)
         {
             return;

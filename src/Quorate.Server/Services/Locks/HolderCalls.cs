@@ -17,8 +17,8 @@ namespace Quorate.Server.Services;
 internal sealed class HolderCalls(
     Authorizer auth, KvCalls kv, LockQueue queue, LeaseCalls leases, WatchCalls watches, TimeProvider time)
 {
-    private const long UnattendedSeconds = 60;
-    private static readonly TimeSpan RenewalInterval = TimeSpan.FromSeconds(UnattendedSeconds / 3);
+    private const long ServerLeaseSeconds = 60;
+    private static readonly TimeSpan RenewalInterval = TimeSpan.FromSeconds(ServerLeaseSeconds / 3);
 
     // Limits the wait for cleanup at shutdown, because writes never complete on a node that has failed.
     private static readonly TimeSpan CleanupGrace = TimeSpan.FromSeconds(1);
@@ -31,16 +31,16 @@ internal sealed class HolderCalls(
     public async ValueTask<Outcome<Holding>> EnterAsync(
         ReadOnlyMemory<byte> name, long lease, ReadOnlyMemory<byte>? value, Func<CallOptions> newCall)
     {
-        if (await auth.AuthorizeAsync(newCall().Caller, ToRead(name)) is { } denial)
+        if (await auth.AuthorizeAsync(newCall().Caller, PrivilegeToRead(name)) is { } denial)
         {
             return denial;
         }
 
-        // An unattended lease has no client to renew it. The server renews it, but only while this call waits.
-        var isUnattended = lease == 0;
-        if (isUnattended)
+        // If the client has no lease, the server grants one, and renews it only while this call waits.
+        var needsServerLease = lease == 0;
+        if (needsServerLease)
         {
-            var granted = await leases.GrantAsync(0, UnattendedSeconds, newCall());
+            var granted = await leases.GrantAsync(id: 0, ServerLeaseSeconds, newCall());
             if (granted.Rejected is { } rejected)
             {
                 return rejected;
@@ -59,7 +59,7 @@ internal sealed class HolderCalls(
         var isHeld = false;
         try
         {
-            var turn = await WaitForTurnAsync(ticket, unattended: isUnattended ? lease : 0, newCall);
+            var turn = await WaitForTurnAsync(ticket, serverLease: needsServerLease ? lease : 0, newCall);
             if (!turn.TryGet(out var at, out var waitFailure))
             {
                 return waitFailure;
@@ -139,7 +139,7 @@ internal sealed class HolderCalls(
     public async ValueTask<Outcome<(KeyValue Kv, Revision At)>> FindHolderAsync(
         ReadOnlyMemory<byte> name, CallOptions options)
     {
-        var opened = await kv.ViewAsync(ToRead(name), options);
+        var opened = await kv.ViewAsync(PrivilegeToRead(name), options);
         if (!opened.TryGet(out var view, out var rejected))
         {
             return rejected;
@@ -166,9 +166,13 @@ internal sealed class HolderCalls(
     {
         var options = newCall();
         var newKeys = QueryOf(LockTicket.QueueOf(name)) with { NoDeletes = true };
-        while (!watches.Stopping.IsCancellationRequested
-            && watches.Read(newKeys, options.Caller).TryGet(out var arrivals, out _))
+        while (!watches.Stopping.IsCancellationRequested)
         {
+            if (!watches.Read(newKeys, options.Caller).TryGet(out var arrivals, out _))
+            {
+                yield break;
+            }
+
             // The watch starts before the read, so that a candidate that arrives just after the read is not missed.
             Outcome<(KeyValue Kv, Revision At)> found;
             using (arrivals)
@@ -183,6 +187,7 @@ internal sealed class HolderCalls(
                 }
             }
 
+            // Send the leader, or one of these errors. Any other error ends the stream without an item.
             if (found.Rejected is null
                 or { Code: FailureCode.Forbidden or FailureCode.Unauthenticated or FailureCode.Unreadable })
             {
@@ -218,14 +223,14 @@ internal sealed class HolderCalls(
     }
 
     // As in etcd, waiting for a lock or observing an election reads all keys under its name.
-    private static Privilege ToRead(ReadOnlyMemory<byte> name) => Privilege.Read(LockTicket.QueueOf(name));
+    private static Privilege PrivilegeToRead(ReadOnlyMemory<byte> name) => Privilege.Read(LockTicket.QueueOf(name));
 
     private static WatchQuery QueryOf(in RangeQuery range) => new(range.Key, range.RangeEnd);
 
     // Waits until the caller's key is the oldest in the lock's queue. Returns the store's revision at that moment.
-    // `unattended` is the id of a lease that the server granted and must renew during the wait, or 0.
+    // `serverLease` is the id of a lease that the server granted and must renew during the wait, or 0.
     private async ValueTask<Outcome<Revision>> WaitForTurnAsync(
-        LockTicket ticket, long unattended, Func<CallOptions> newCall)
+        LockTicket ticket, long serverLease, Func<CallOptions> newCall)
     {
         while (true)
         {
@@ -235,7 +240,7 @@ internal sealed class HolderCalls(
             }
 
             var options = newCall();
-            var opened = await kv.ViewAsync(ToRead(ticket.Name), options);
+            var opened = await kv.ViewAsync(PrivilegeToRead(ticket.Name), options);
             if (!opened.TryGet(out var view, out var rejected))
             {
                 return rejected;
@@ -269,28 +274,33 @@ internal sealed class HolderCalls(
                 return unavailable;
             }
 
-            await WaitForAnyAsync([ahead.Value, own.Value], unattended, newCall, options.CallerGone);
+            await WaitForAnyAsync([ahead.Value, own.Value], serverLease, newCall, options.CallerGone);
         }
     }
 
     private Outcome<WatchReader> WatchDelete(ReadOnlyMemory<byte> key, Revision after, CallOptions options) =>
         watches.Read(new WatchQuery(key, default) { From = after.Value + 1, NoPuts = true }, options.Caller);
 
-    // Waits for an event on any of the watches. If the server granted the caller's lease ("unattended" is its id),
+    // Waits for an event on any of the watches. If the server granted the caller's lease ("serverLease" is its id),
     // renews that lease while waiting.
     private async Task WaitForAnyAsync(
-        WatchReader[] readers, long unattended, Func<CallOptions> newCall, CancellationToken callerGone)
+        WatchReader[] readers, long serverLease, Func<CallOptions> newCall, CancellationToken callerGone)
     {
         using var waiting = CancellationTokenSource.CreateLinkedTokenSource(callerGone);
         Task[] events = [.. readers.Select(reader => reader.NextAsync(waiting.Token).AsTask())];
         try
         {
             var next = Task.WhenAny(events);
-            while (unattended != 0
-                && await Task.WhenAny(next, Task.Delay(RenewalInterval, time, waiting.Token)) != next)
+            while (serverLease != 0)
             {
+                var finished = await Task.WhenAny(next, Task.Delay(RenewalInterval, time, waiting.Token));
+                if (finished == next)
+                {
+                    break;
+                }
+
                 callerGone.ThrowIfCancellationRequested();
-                await leases.RenewAsync(unattended, newCall());
+                await leases.RenewAsync(serverLease, newCall());
             }
 
             await await next;

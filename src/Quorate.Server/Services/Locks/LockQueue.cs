@@ -45,7 +45,7 @@ internal sealed class LockQueue(
             }
 
             var created = existing.CreateRevision.Value;
-            var isAlreadyGranted = Volatile.Read(ref SlotOf(created)) == created;
+            var isAlreadyGranted = Volatile.Read(ref GrantedSlotOf(created)) == created;
             if (isAlreadyGranted && (value is not { } wanted || existing.Value.Span.SequenceEqual(wanted.Span)))
             {
                 // An earlier call holds the lock with this key and value, so there is nothing to write.
@@ -74,7 +74,7 @@ internal sealed class LockQueue(
     /// <summary>
     /// Records that the call holds the lock. Do not pass its ticket to <c>AbandonAsync</c> afterwards.
     /// </summary>
-    public void Grant(LockTicket ticket) => Volatile.Write(ref SlotOf(ticket.Created), ticket.Created);
+    public void Grant(LockTicket ticket) => Volatile.Write(ref GrantedSlotOf(ticket.Created), ticket.Created);
 
     /// <summary>
     /// Removes an abandoned call's key from the lock's queue. Retries until the cluster is available or this node
@@ -90,6 +90,8 @@ internal sealed class LockQueue(
         {
             var options = new CallOptions(Deadline.After(time, timeout), Caller.Node) { Wait = timeout };
             var error = (await kv.WriteAsync(ticket.Abandon(), options)).Rejected;
+
+            // The delete is conditional, so it is safe to repeat after a timeout. A node outside a cluster gives up.
             var shouldRetry =
                 error is { Retryable: true, Code: not FailureCode.Unconfigured } or { Code: FailureCode.Timeout };
             if (!shouldRetry || stopping.IsCancellationRequested)
@@ -101,5 +103,5 @@ internal sealed class LockQueue(
         }
     }
 
-    private ref long SlotOf(long created) => ref _granted[created % _granted.Length];
+    private ref long GrantedSlotOf(long created) => ref _granted[created % _granted.Length];
 }

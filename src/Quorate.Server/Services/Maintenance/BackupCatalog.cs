@@ -65,7 +65,7 @@ internal sealed partial class BackupCatalog(
             select new SavedBackup(name, file.Bytes));
         foreach (var name in _damaged)
         {
-            CleanUp(() => destination.Delete(name, cancellationToken));
+            DeleteBestEffort(() => destination.Delete(name, cancellationToken));
         }
     }
 
@@ -76,7 +76,7 @@ internal sealed partial class BackupCatalog(
         MemberStatus status, DateTimeOffset now, long revision, IEnumerable<(byte[] Bytes, long Remaining)> pieces,
         CancellationToken cancellationToken)
     {
-        CleanUp(() => destination.DeleteUnfinished(IsAbandoned, cancellationToken));
+        DeleteBestEffort(() => destination.DeleteUnfinished(IsAbandoned, cancellationToken));
         var name = new BackupName(status.Raft.Self, (uint)status.DirectoryId, now, revision, options.Gzip);
         var file = name.ToString();
         var expectedBytes = 0L;
@@ -88,7 +88,7 @@ internal sealed partial class BackupCatalog(
 
         // If the save throws, the file may exist all the same. Refresh then finds its size.
         _unverified[file] = 0;
-        var saved = Accept(name, destination.Save(
+        var saved = AddVerified(name, destination.Save(
             file,
             target => BackupContent.Write(file, target, content => Copy(measured, content, cancellationToken)),
             () => expectedBytes, cancellationToken));
@@ -99,7 +99,7 @@ internal sealed partial class BackupCatalog(
         var expired = _history.Beyond(options.Keep, options.KeepDaily, options.KeepWeekly);
         var reason = $"the retention is --backup-keep {options.Keep}, --backup-keep-daily {options.KeepDaily} and "
             + $"--backup-keep-weekly {options.KeepWeekly}";
-        CleanUp(() => Delete(expired.Where(backup => backup != saved), reason, cancellationToken));
+        DeleteBestEffort(() => Delete(expired.Where(backup => backup != saved), reason, cancellationToken));
 
         bool IsAbandoned(string unfinished) => BackupName.Parse(unfinished) is { } other
             && (other.Member == status.Raft.Self || IsOwn(other, status) || now - other.TakenAt > AbandonedAfter);
@@ -112,7 +112,7 @@ internal sealed partial class BackupCatalog(
     private bool IsOwn(BackupName name, MemberStatus status) => name.IsFrom(status.Raft.Self, status.DirectoryId)
         || (destination.IsShared && status.Members.Any(member => name.IsFrom(member.Id, member.Directory)));
 
-    private SavedBackup Accept(BackupName name, long bytes)
+    private SavedBackup AddVerified(BackupName name, long bytes)
     {
         var backup = new SavedBackup(name, bytes);
         _unverified.Remove(name.ToString());
@@ -128,7 +128,7 @@ internal sealed partial class BackupCatalog(
             try
             {
                 destination.Verify(file, bytes, cancellationToken);
-                Accept(BackupName.Parse(file)!, bytes);
+                AddVerified(BackupName.Parse(file)!, bytes);
             }
             catch (InvalidDataException)
             {
@@ -137,6 +137,7 @@ internal sealed partial class BackupCatalog(
             }
             catch (Exception error) when (error is IOException or UnauthorizedAccessException)
             {
+                // The file stays unverified, and is checked again after the next backup.
                 LogNotPruned(logger, error.Message.TrimEnd('.'));
             }
         }
@@ -184,7 +185,7 @@ internal sealed partial class BackupCatalog(
     }
 
     // Tolerates a failed delete: a bucket may forbid deletes on purpose, and that must not stop backups.
-    private void CleanUp(Action delete)
+    private void DeleteBestEffort(Action delete)
     {
         try
         {

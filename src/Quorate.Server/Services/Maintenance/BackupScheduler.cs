@@ -66,7 +66,7 @@ internal sealed partial class BackupScheduler(
 
     private TimeSpan Uptime => time.GetElapsedTime(_started);
 
-    private TimeSpan Pause => Interval < PauseMax ? Interval : PauseMax;
+    private TimeSpan CheckInterval => Interval < PauseMax ? Interval : PauseMax;
 
     private TimeSpan UntilDue => Latest is { } latest ? Interval - AgeOf(latest) : TimeSpan.Zero;
 
@@ -88,10 +88,10 @@ internal sealed partial class BackupScheduler(
         while (!stopping.IsCancellationRequested)
         {
             var isStandby = IsStandby;
-            var isAttempt = Uptime >= next || isStandby != wasStandby;
+            var isAttemptDue = Uptime >= next || isStandby != wasStandby;
             try
             {
-                if (isAttempt)
+                if (isAttemptDue)
                 {
                     next = Attempt(stopping) + Uptime;
                 }
@@ -103,7 +103,7 @@ internal sealed partial class BackupScheduler(
             {
                 // Report the error only if it came from a backup attempt. The rest of this loop runs on every tick, so
                 // its errors would flood the log. They are left for the next backup attempt to report.
-                if (isAttempt && !stopping.IsCancellationRequested)
+                if (isAttemptDue && !stopping.IsCancellationRequested)
                 {
                     next = OnFailed(error) + Uptime;
                 }
@@ -143,12 +143,13 @@ internal sealed partial class BackupScheduler(
             }
             catch (Exception error) when (error is IOException or OperationCanceledException && IsStandby)
             {
+                // This member lost leadership during the save, which is not a failed backup.
                 LogLeftToLeader(logger);
             }
         }
 
         _error = null;
-        return IsStandby || UntilDue > Pause ? Pause : UntilDue;
+        return IsStandby || UntilDue > CheckInterval ? CheckInterval : UntilDue;
     }
 
     // A backup is due when the interval has passed, or when the store was rolled back to before the latest backup. The
@@ -171,6 +172,8 @@ internal sealed partial class BackupScheduler(
         }
 
         using var backup = new OpenBackup(view, member, kv.Values);
+
+        // Check again: leadership and the revision may have changed while the view was being opened.
         if (!IsStandby && IsDue(view.Revision.Value))
         {
             var pieces = backup.Read(stopping)
@@ -182,7 +185,7 @@ internal sealed partial class BackupScheduler(
     private TimeSpan OnFailed(Exception error)
     {
         var reason = error.Message.TrimEnd('.');
-        var pause = catalog.Unverified > UnverifiedMax ? Interval : Pause;
+        var pause = catalog.Unverified > UnverifiedMax ? Interval : CheckInterval;
         var isExpected = error is IOException or UnauthorizedAccessException or StorageException
             or InvalidDataException or OperationCanceledException;
         _error = reason;

@@ -18,16 +18,16 @@ internal sealed class HealthCalls(IHostedMember member, Outages outages, Supervi
 
     /// <summary>Returns why this member cannot serve requests that need a quorum, or null if it can.</summary>
     /// <param name="localOnly">Skips the read that needs a quorum.</param>
-    /// <param name="counts">Whether a kind of alarm makes the member unhealthy.</param>
-    public async ValueTask<Illness?> FindIllnessAsync(bool localOnly, Func<AlarmKind, bool> counts)
+    /// <param name="isUnhealthyAlarm">Whether a kind of alarm makes the member unhealthy.</param>
+    public async ValueTask<Illness?> FindIllnessAsync(bool localOnly, Func<AlarmKind, bool> isUnhealthyAlarm)
     {
         var status = member.Status;
-        if (counts(AlarmKind.Corrupt) && status.IsCorrupt)
+        if (isUnhealthyAlarm(AlarmKind.Corrupt) && status.IsCorrupt)
         {
             return new Illness(IllnessKind.Corrupt, "");
         }
 
-        if (counts(AlarmKind.NoSpace)
+        if (isUnhealthyAlarm(AlarmKind.NoSpace)
             && (status.NoSpace || status.Alarms.Any(static alarm => alarm.Kind == AlarmKind.NoSpace)))
         {
             return new Illness(IllnessKind.NoSpace, "");
@@ -70,14 +70,15 @@ internal sealed class HealthCalls(IHostedMember member, Outages outages, Supervi
                 return conflict.Message;
 
             // A stalled peer link makes this member's writes fail while those of other members succeed.
-            case HealthCheck.LinearizableRead when Outages.OfOwnLink(member.Status) is { } outage:
-                return outage.Words;
+            case HealthCheck.LinearizableRead when Outages.FindOwnLinkStall(member.Status) is { } outage:
+                return outage.Message;
             case HealthCheck.LinearizableRead:
                 var readIndex = await member.ReadIndexAsync(timeout);
                 return Failures.Of(readIndex) is { } rejected ? outages.Explain(rejected).Message : null;
             case HealthCheck.NonLearner:
                 return member.Status.Raft.Config.IsLearner(member.Status.Raft.Self) ? "this member is a learner" : null;
             default:
+                // The remaining check is DataCorruption.
                 return member.Status.IsCorrupt ? "alarm activated: CORRUPT" : null;
         }
     }

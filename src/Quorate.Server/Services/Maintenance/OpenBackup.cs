@@ -13,10 +13,10 @@ namespace Quorate.Server.Services;
 internal sealed class OpenBackup(ReadView view, IHostedMember member, ValueReads values) : IDisposable
 {
     // While the cluster is committing writes, a backup pauses for this multiple of the time it spent working.
-    private const int RestFactor = 6;
+    private const int PauseFactor = 6;
 
-    private static readonly TimeSpan RestMin = TimeSpan.FromMilliseconds(2);
-    private static readonly TimeSpan RestMax = TimeSpan.FromMilliseconds(20);
+    private static readonly TimeSpan PauseMin = TimeSpan.FromMilliseconds(2);
+    private static readonly TimeSpan PauseMax = TimeSpan.FromMilliseconds(20);
     private static readonly TimeSpan IdleAfter = TimeSpan.FromMilliseconds(50);
 
     /// <summary>Whether a downgrade is in progress in the state that is being backed up.</summary>
@@ -38,7 +38,7 @@ internal sealed class OpenBackup(ReadView view, IHostedMember member, ValueReads
 
         var commit = member.Raft.Commit;
         var committedAt = 0L;
-        var rest = TimeSpan.Zero;
+        var pause = TimeSpan.Zero;
         var began = Stopwatch.GetTimestamp();
         foreach (var piece in BackupStream.Of(view, cancellationToken))
         {
@@ -51,11 +51,11 @@ internal sealed class OpenBackup(ReadView view, IHostedMember member, ValueReads
             // While the cluster commits writes, pause in proportion to the time spent reading. Short pauses add up.
             var hasSeenCommit = committedAt != 0;
             var isBusy = hasSeenCommit && Stopwatch.GetElapsedTime(committedAt) < IdleAfter;
-            rest = isBusy ? rest + (RestFactor * Stopwatch.GetElapsedTime(began)) : TimeSpan.Zero;
-            if (rest >= RestMin)
+            pause = isBusy ? pause + (PauseFactor * Stopwatch.GetElapsedTime(began)) : TimeSpan.Zero;
+            if (pause >= PauseMin)
             {
-                cancellationToken.WaitHandle.WaitOne(rest < RestMax ? rest : RestMax);
-                rest = TimeSpan.Zero;
+                cancellationToken.WaitHandle.WaitOne(pause < PauseMax ? pause : PauseMax);
+                pause = TimeSpan.Zero;
             }
 
             yield return piece;
@@ -74,14 +74,16 @@ internal sealed class OpenBackup(ReadView view, IHostedMember member, ValueReads
     {
         var raft = member.Raft;
         var start = view.Root.Floors.Lowest;
-        var isAlone = raft.Config.Voters.Length == 1 || raft.Leader == NodeId.None;
+        var isRepairUnlikely = raft.Config.Voters.Length == 1 || raft.Leader == NodeId.None;
         var segments = view.Root.Segments?.Files ?? [];
-        foreach (var segment in segments.Where(segment => isAlone || segment.File.Damage != SegmentDamage.None))
+        var toScan = segments.Where(segment => isRepairUnlikely || segment.File.Damage != SegmentDamage.None);
+        foreach (var segment in toScan)
         {
             cancellationToken.ThrowIfCancellationRequested();
             using var versions = new VersionCursor(view, segment.FirstRevision, isScan: true);
             while (versions.MoveNext() && versions.Row <= segment.LastRow)
             {
+                // An unreadable old version is left out by starting the history at the revision that replaced it.
                 if (versions.SupersededAt is { } end && end > start && !CanRead(versions))
                 {
                     start = end;

@@ -96,15 +96,17 @@ internal readonly record struct CallScope(Operation Operation, long StartedAt)
         var isLogin = Operation.Auditing == Auditing.FailedLogins;
         var wasDropped = result is CallResult.Abandoned or CallResult.Overloaded;
         var mayBeFailedLogin = wasDropped && (isLogin || caller is null or { Error: not null });
-        var isRecorded = result == CallResult.Denied || Operation.Auditing == Auditing.AllCalls;
-        if (log is null || !(isRecorded || mayBeFailedLogin))
+        var isAlwaysAudited = result == CallResult.Denied || Operation.Auditing == Auditing.AllCalls;
+        if (log is null || !(isAlwaysAudited || mayBeFailedLogin))
         {
             return;
         }
 
         var entry = describe(call);
+
+        // Any other call is a login only if it carried a password, by HTTP Basic authentication.
         var isFailedLogin = mayBeFailedLogin && (isLogin || entry.Credentials.Basic is not null);
-        if (isRecorded || isFailedLogin)
+        if (isAlwaysAudited || isFailedLogin)
         {
             log.Record(entry with
             {

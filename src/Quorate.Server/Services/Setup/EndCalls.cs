@@ -23,20 +23,20 @@ internal sealed class EndCalls(
         }
 
         var status = member.Status;
-        if (plan is not null && await CheckPlanAsync(plan, status, options) is { } stranger)
+        if (plan is not null && await CheckPlanAsync(plan, status, options) is { } planError)
         {
-            return stranger;
+            return planError;
         }
 
         // Credentials go only to the URLs that members have published, never to those in a request.
-        var isSecured = auth.Table.IsEnabled;
-        var nodes = new OtherNodes(outgoing, isSecured ? options.Caller.Credentials : null);
-        var targets = isSecured
+        var isAuthEnabled = auth.Table.IsEnabled;
+        var nodes = new OtherNodes(outgoing, isAuthEnabled ? options.Caller.Credentials : null);
+        var targets = isAuthEnabled
             ? FindTargets(plan: null, status)
                 .Where(target => plan is null || plan.All.Any(node => node.Name == target.Name))
             : FindTargets(plan, status);
         var why = $"during a cluster shutdown started by {options.Caller}";
-        return await Task.WhenAll(targets.Select(target => EndAsync(nodes, status, target, why)));
+        return await Task.WhenAll(targets.Select(target => StopNodeAsync(nodes, status, target, why)));
     }
 
     /// <summary>
@@ -98,9 +98,10 @@ internal sealed class EndCalls(
 
     // Asks one node to stop. The result is Gone if nothing responds, Stranger if the node is not the intended member,
     // and Rejects if it cannot be asked or declines.
-    private static async Task<NodeEnd> EndAsync(OtherNodes nodes, MemberStatus status, SetupNode target, string why)
+    private static async Task<NodeEnd> StopNodeAsync(
+        OtherNodes nodes, MemberStatus status, SetupNode target, string why)
     {
-        if (status.FindName(target.Name) is not { } meant)
+        if (status.FindName(target.Name) is not { } intended)
         {
             return new NodeEnd(target, NodeEndKind.Stranger, $"\"{target.Name}\" is not a member of this cluster");
         }
@@ -111,7 +112,7 @@ internal sealed class EndCalls(
         }
 
         var cluster = status.ClusterId.ToString("x32", CultureInfo.InvariantCulture);
-        var id = meant.Id.Value.ToString("x16", CultureInfo.InvariantCulture);
+        var id = intended.Id.Value.ToString("x16", CultureInfo.InvariantCulture);
         var response = await nodes.AskAsync(target.ClientUrl);
         if (response.Fault is { } fault)
         {

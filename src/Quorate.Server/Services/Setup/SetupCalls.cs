@@ -11,7 +11,7 @@ namespace Quorate.Server.Services;
 internal sealed class SetupCalls(
     IHostedMember member, Authorizer auth, MemberOptions settings, OutgoingConnections outgoing, TimeProvider time)
 {
-    private static readonly TimeSpan AskAgain = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(100);
 
     /// <summary>The name that this node was started under.</summary>
     public string StartName => settings.Name;
@@ -33,7 +33,7 @@ internal sealed class SetupCalls(
             return new SetupOutcome(fault, checks, IsBegun: false);
         }
 
-        return await BeginAsync(plan, directories, options);
+        return await BootstrapAndAddAsync(plan, directories, options);
     }
 
     // Checks that this node is ready for the setup, before the other nodes are checked. The setup begins only if all
@@ -57,12 +57,12 @@ internal sealed class SetupCalls(
         }
 
         // A node that is already in a cluster can resume a setup, but only if the plan lists all current members.
-        var stranger = status.Members.FirstOrDefault(info => !plan.All.Any(node => node.Name == info.Name));
-        return stranger is null
+        var unlisted = status.Members.FirstOrDefault(info => !plan.All.Any(node => node.Name == info.Name));
+        return unlisted is null
             ? null
             : new Failure(
                 status.NodeState == NodeState.AloneWithData ? FailureCode.HasData : FailureCode.OtherCluster,
-                $"this node is already in a cluster with {stranger}, which the setup request does not list");
+                $"this node is already in a cluster with {unlisted}, which the setup request does not list");
     }
 
     // Checks that the other nodes are ready, and returns their data directory ids. The ids prevent a different node at
@@ -96,7 +96,7 @@ internal sealed class SetupCalls(
                 return response;
             }
 
-            await Task.Delay(AskAgain, time, options.CallerGone);
+            await Task.Delay(PollInterval, time, options.CallerGone);
         }
     }
 
@@ -104,9 +104,10 @@ internal sealed class SetupCalls(
     {
         if (response.Fault is { } fault)
         {
-            return new Failure(FailureCode.Conflict, fault) { HarmlessToRepeat = true };
+            return new Failure(FailureCode.Conflict, fault) { IsSafeToRetry = true };
         }
 
+        // The node is ready if it has already joined this cluster, or is free to join one.
         if (response.ClusterId == cluster || CanBootstrapOrJoin(response.State))
         {
             return null;
@@ -116,7 +117,7 @@ internal sealed class SetupCalls(
         {
             NodeState.Starting => new(FailureCode.Conflict, $"the node at {node.ClientUrl} is starting")
             {
-                HarmlessToRepeat = true,
+                IsSafeToRetry = true,
             },
             NodeState.AloneWithData => new(FailureCode.HasData, $"the node at {node.ClientUrl} already has data"),
             _ => new(FailureCode.OtherCluster, $"the node at {node.ClientUrl} belongs to a different cluster"),
@@ -125,14 +126,15 @@ internal sealed class SetupCalls(
 
     // Bootstraps this node unless the setup is being resumed, and adds the others. `directories` holds the directory
     // ids found when they were checked, so that a node that has been replaced or wiped since is rejected.
-    private async ValueTask<SetupOutcome> BeginAsync(SetupPlan plan, UInt128[] directories, CallOptions options)
+    private async ValueTask<SetupOutcome> BootstrapAndAddAsync(
+        SetupPlan plan, UInt128[] directories, CallOptions options)
     {
         var results = new List<SetupResult>();
         var mayHaveChanged = false;
         if (CanBootstrapOrJoin(member.Status.NodeState))
         {
-            var begun = await member.BecomeClusterOfOneAsync(plan.Leader.Name, [plan.Leader.PeerUrl]);
-            if (Failures.Of(begun) is { } rejected)
+            var bootstrap = await member.BecomeClusterOfOneAsync(plan.Leader.Name, [plan.Leader.PeerUrl]);
+            if (Failures.Of(bootstrap) is { } rejected)
             {
                 return new SetupOutcome(rejected, [], IsBegun: true);
             }
@@ -150,7 +152,7 @@ internal sealed class SetupCalls(
             mayHaveChanged |= rejected is null or { Effect: Effect.Unknown };
         }
 
-        firstFailure ??= await LeadAsync(plan, options);
+        firstFailure ??= await EnsureLeadershipAsync(plan, options);
 
         // Earlier steps are not rolled back, so the error must not claim that the call had no effect.
         if (firstFailure is not null && mayHaveChanged)
@@ -162,9 +164,9 @@ internal sealed class SetupCalls(
     }
 
     // Waits until all nodes are voters and this one is the leader.
-    private async ValueTask<Failure?> LeadAsync(SetupPlan plan, CallOptions options)
+    private async ValueTask<Failure?> EnsureLeadershipAsync(SetupPlan plan, CallOptions options)
     {
-        if (!await member.SeesAsync(status => AllVote(status, plan), options))
+        if (!await member.SeesAsync(status => AreAllVoters(status, plan), options))
         {
             return new Failure(
                 FailureCode.Timeout,
@@ -173,7 +175,7 @@ internal sealed class SetupCalls(
 
         // Wait for the cluster to elect a leader. If another node wins, force an election to make the local node the
         // leader.
-        await member.SeesLeaderAsync(options.Deadline.Left, options.CallerGone);
+        await member.TryWaitForLeaderAsync(options.Deadline.Left, options.CallerGone);
         if (member.Raft.Role == RaftRole.Leader)
         {
             return null;
@@ -188,7 +190,7 @@ internal sealed class SetupCalls(
         return isLeader ? null : Failures.Of(TransferRefusal.UnderWay);
     }
 
-    private static bool AllVote(MemberStatus status, SetupPlan plan) =>
+    private static bool AreAllVoters(MemberStatus status, SetupPlan plan) =>
         !status.Raft.Config.IsJoint && plan.All.All(node => status.Members.Any(info =>
             info.Name == node.Name && !info.IsAnnounced && status.Raft.Config.Voters.Contains(info.Id)));
 

@@ -24,9 +24,11 @@ internal sealed class BasisReads(IHostedMember member, KvCalls kv, Attempts atte
             }
 
             view.Dispose();
+
+            // The first view has met the requested read level, so later polls need only the local state.
             options = options with { Level = ReadLevel.Stale };
         }
-        while (await attempts.PauseAsync(options));
+        while (await attempts.WaitToPollAsync(options));
 
         return TransactionFailures.Behind(least);
     }
@@ -114,7 +116,8 @@ internal sealed class BasisReads(IHostedMember member, KvCalls kv, Attempts atte
         }
     }
 
-    // Runs `committed` once the basis is applied. Until then it tries `ahead`, which reads from the unapplied log.
+    // Runs `committed` once the basis is applied. Until then it tries `ahead`, which reads from the unapplied log,
+    // or returns null if it cannot yet.
     private async ValueTask<Outcome<T>> AtBasisAsync<T>(
         Basis basis, Privilege needed, Func<ReadView, ValueTask<Outcome<T>>> committed,
         Func<ReadView, ValueTask<T?>>? ahead, CallOptions options)
@@ -153,7 +156,7 @@ internal sealed class BasisReads(IHostedMember member, KvCalls kv, Attempts atte
                 }
             }
         }
-        while (await attempts.PauseAsync(options));
+        while (await attempts.WaitToPollAsync(options));
 
         return TransactionFailures.Behind(basis.Revision);
     }

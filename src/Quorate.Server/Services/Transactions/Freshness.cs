@@ -17,7 +17,7 @@ internal sealed class Freshness(IHostedMember member)
     /// confirmed, or an applied write. If two calls race, the older time may be kept. That is safe, because the local
     /// state then only appears staler than it is.
     /// </summary>
-    public void OnProved(in Deadline call)
+    public void OnProvedCurrent(in Deadline call)
     {
         Volatile.Write(ref _provedAt, call.StartedAt);
         Volatile.Write(ref _provedFor, member.Raft.Self.Value);

@@ -49,7 +49,7 @@ internal static class TransactionFailures
         };
         return reported.Words is null ? null : new Failure(reported.Code, reported.Words)
         {
-            Reason = Failures.WordOf(result.Error.ToString()),
+            Reason = Failures.ToSnakeCase(result.Error.ToString()),
             Result = result,
         };
     }

@@ -22,7 +22,7 @@ internal sealed class AuthCalls(
     /// <summary>Whether auth is enabled, and the auth revision. Anyone may know both.</summary>
     public async ValueTask<Outcome<(bool IsEnabled, ulong Revision)>> StatusAsync(CallOptions options)
     {
-        var read = await ReadAsync(Privilege.Root, options with { Caller = Caller.Node });
+        var read = await ReadAuthTableAsync(Privilege.Root, options with { Caller = Caller.Node });
         if (!read.TryGet(out var table, out var failure))
         {
             return failure;
@@ -34,7 +34,7 @@ internal sealed class AuthCalls(
     /// <summary>The names of all users.</summary>
     public async ValueTask<Outcome<string[]>> ListUsersAsync(CallOptions options)
     {
-        var read = await ReadAsync(Privilege.Root, options);
+        var read = await ReadAuthTableAsync(Privilege.Root, options);
         if (!read.TryGet(out var table, out var failure))
         {
             return failure;
@@ -46,7 +46,7 @@ internal sealed class AuthCalls(
     /// <summary>The names of all roles.</summary>
     public async ValueTask<Outcome<string[]>> ListRolesAsync(CallOptions options)
     {
-        var read = await ReadAsync(Privilege.Root, options);
+        var read = await ReadAuthTableAsync(Privilege.Root, options);
         if (!read.TryGet(out var table, out var failure))
         {
             return failure;
@@ -58,7 +58,7 @@ internal sealed class AuthCalls(
     /// <summary>The roles of a user.</summary>
     public async ValueTask<Outcome<string[]>> GetUserAsync(string name, CallOptions options)
     {
-        var read = await ReadAsync(Privilege.SeeUser(name), options);
+        var read = await ReadAuthTableAsync(Privilege.SeeUser(name), options);
         if (!read.TryGet(out var table, out var failure))
         {
             return failure;
@@ -70,7 +70,7 @@ internal sealed class AuthCalls(
     /// <summary>The permissions of a role. As in etcd, the root role has one, for all keys.</summary>
     public async ValueTask<Outcome<KeyPermission[]>> GetRoleAsync(string name, CallOptions options)
     {
-        var read = await ReadAsync(Privilege.SeeRole(name), options);
+        var read = await ReadAuthTableAsync(Privilege.SeeRole(name), options);
         if (!read.TryGet(out var table, out var failure))
         {
             return failure;
@@ -122,7 +122,7 @@ internal sealed class AuthCalls(
             return hashFailure;
         }
 
-        var read = await ReadAsync(Privilege.Root, options);
+        var read = await ReadAuthTableAsync(Privilege.Root, options);
         if (!read.TryGet(out var table, out var readFailure))
         {
             return readFailure;
@@ -143,7 +143,7 @@ internal sealed class AuthCalls(
     {
         // Run as the node itself, so that only the password counts and any token or certificate is ignored.
         var asNode = options with { Caller = Caller.Node };
-        var read = await ReadAsync(Privilege.Root, asNode);
+        var read = await ReadAuthTableAsync(Privilege.Root, asNode);
         if (!read.TryGet(out var table, out var failure))
         {
             return failure;
@@ -223,7 +223,7 @@ internal sealed class AuthCalls(
     {
         if (password.Length == 0 && encodedHash.Length > 0)
         {
-            return Decode(encodedHash);
+            return DecodeImportedHash(encodedHash);
         }
 
         if (Encoding.UTF8.GetByteCount(password) > Bcrypt.PasswordBytesMax)
@@ -234,7 +234,7 @@ internal sealed class AuthCalls(
         return await passwords.HashAsync(options.Caller.Credentials.Address, name, password, options.CallerGone);
     }
 
-    private Outcome<byte[]> Decode(string encodedHash)
+    private Outcome<byte[]> DecodeImportedHash(string encodedHash)
     {
         var bytes = new byte[AuthLimits.PasswordHashBytesMax];
         if (!Convert.TryFromBase64String(encodedHash, bytes, out var length)
@@ -252,7 +252,7 @@ internal sealed class AuthCalls(
         return bytes[..length];
     }
 
-    private async ValueTask<Outcome<AuthTable>> ReadAsync(Privilege needed, CallOptions options)
+    private async ValueTask<Outcome<AuthTable>> ReadAuthTableAsync(Privilege needed, CallOptions options)
     {
         var opened = await kv.ViewAsync(needed, options);
         if (!opened.TryGet(out var view, out var failure))

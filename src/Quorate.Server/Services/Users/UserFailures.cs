@@ -28,7 +28,7 @@ internal static class UserFailures
         ApplyError.UserExists or ApplyError.UserNotFound or ApplyError.RoleExists or ApplyError.RoleNotFound
             or ApplyError.RoleNotGranted or ApplyError.PermissionNotGranted or ApplyError.RootUserMissing
             or ApplyError.RootRoleMissing or ApplyError.AuthNotEnabled or ApplyError.AuthTableFull =>
-            new(FailureCode.PreconditionFailed, ErrorTexts.Of(error)) { Reason = Failures.WordOf($"{error}") },
+            new(FailureCode.PreconditionFailed, ErrorTexts.Of(error)) { Reason = Failures.ToSnakeCase($"{error}") },
         _ => null,
     };
 

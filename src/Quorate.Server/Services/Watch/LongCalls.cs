@@ -58,7 +58,7 @@ internal sealed class LongCall(List<StreamSignal> signals, CancellationToken sto
     public static Failure Replaced { get; } = new(
         FailureCode.NoLeader, "this member restarted to join a cluster or to be repaired; retry the call")
     {
-        IsForWantOfQuorum = true,
+        LacksLeaderOrQuorum = true,
     };
 
     /// <inheritdoc/>

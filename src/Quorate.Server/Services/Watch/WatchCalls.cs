@@ -43,22 +43,23 @@ internal sealed class WatchCalls : IDisposable
     /// <summary>Starts a watch, unless it is denied or its first revision is compacted. Dispose the reader.</summary>
     public async ValueTask<Outcome<WatchReader>> BeginAsync(WatchQuery query, Caller caller, MemoryReservation? memory)
     {
-        var options = new CallOptions(Deadline.After(_time, ServingGate.UsualWait), caller);
+        var options = new CallOptions(Deadline.After(_time, ServingGate.DefaultWait), caller);
         if (await _member.WaitUntilServingAsync(options, Stopping) is { } unavailable)
         {
             return unavailable;
         }
 
         var status = _member.Status;
-        var floor = status.ReadFloors.Of(query.Key.Span, query.RangeEnd.Span);
+        var oldestReadable = status.ReadFloors.Of(query.Key.Span, query.RangeEnd.Span);
         if (await _auth.AuthorizeAsync(caller, Privilege.Read(query.Key, query.RangeEnd)) is { } denial)
         {
             return denial;
         }
 
-        if (query.From > 0 && query.From < floor.Value)
+        // A start revision of 0 means "from now on", which cannot be compacted.
+        if (query.From > 0 && query.From < oldestReadable.Value)
         {
-            return Failures.Of(ReadError.Compacted, query.From, floor, status.Revision)!;
+            return Failures.Of(ReadError.Compacted, query.From, oldestReadable, status.Revision)!;
         }
 
         if (!_limits.AddWatcher(caller).TryGet(out var slot, out var error))
@@ -128,7 +129,8 @@ internal sealed class WatchCalls : IDisposable
     {
         var table = _auth.Table;
         var before = Interlocked.Exchange(ref _checked, table);
-        if (table.IsEnabled && (table.Revision != before.Revision || !before.IsEnabled))
+        var mayHaveLostPermissions = table.IsEnabled && (table.Revision != before.Revision || !before.IsEnabled);
+        if (mayHaveLostPermissions)
         {
             foreach (var (session, _) in _sessions)
             {

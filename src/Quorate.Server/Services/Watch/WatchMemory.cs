@@ -131,13 +131,20 @@ internal sealed class WatchMemory(MemoryReservation response, Action resume) : I
         _setAside = 0;
     }
 
+    // Polls until the bytes can be set aside or the stream is disposed. The callback returns true to stop polling.
     private void ResumeWhenFree(long bytes) => _account.Budget.Poll(() =>
     {
         lock (_gate)
         {
-            if (_isDisposed || !_account.TryAdd(MemoryUse.Data, bytes))
+            if (_isDisposed)
             {
-                return _isDisposed;
+                return true;
+            }
+
+            var isCharged = _account.TryAdd(MemoryUse.Data, bytes);
+            if (!isCharged)
+            {
+                return false;
             }
 
             _setAside = _setAside + bytes;

@@ -11,8 +11,8 @@ namespace Quorate.Server.Services;
 internal sealed class WatchReader : IWatchConsumer, IDisposable
 {
     private const int WaitingBytesMax = 256 << 10;
-    private readonly Channel<WatchNews> _news = Channel.CreateUnbounded<WatchNews>();
-    private readonly WatchRoom _space = new(WaitingBytesMax);
+    private readonly Channel<WatchBatch> _batches = Channel.CreateUnbounded<WatchBatch>();
+    private readonly WatchRoom _bufferSpace = new(WaitingBytesMax);
     private readonly WatchSession _session;
     private readonly Watcher _watcher;
     private readonly CancellationToken _stopping;
@@ -33,7 +33,7 @@ internal sealed class WatchReader : IWatchConsumer, IDisposable
         _watcher = session.Create(query, this, _memory?.RevisionBytesMax ?? long.MaxValue);
         if (!session.TryAdd(_watcher))
         {
-            _news.Writer.TryComplete();
+            _batches.Writer.TryComplete();
         }
     }
 
@@ -60,16 +60,16 @@ internal sealed class WatchReader : IWatchConsumer, IDisposable
     /// <summary>The next change; null if the watch has ended or its history has been compacted.</summary>
     public async ValueTask<WatchEvent?> NextAsync(CancellationToken cancellationToken)
     {
-        while (_unread.Count == 0 && await NextNewsAsync(cancellationToken) is { } news)
+        while (_unread.Count == 0 && await NextBatchAsync(cancellationToken) is { } batch)
         {
-            _unread = new Queue<WatchEvent>(news.Changes);
+            _unread = new Queue<WatchEvent>(batch.Changes);
         }
 
         return _unread.TryDequeue(out var change) ? change : null;
     }
 
     /// <summary>Like <see cref="NextAsync"/>, in batches of whole revisions.</summary>
-    public async ValueTask<WatchNews?> NextNewsAsync(CancellationToken cancellationToken)
+    public async ValueTask<WatchBatch?> NextBatchAsync(CancellationToken cancellationToken)
     {
         using var either = CancellationTokenSource.CreateLinkedTokenSource(
             _session.Ended, _stopping, cancellationToken);
@@ -77,15 +77,16 @@ internal sealed class WatchReader : IWatchConsumer, IDisposable
         {
             // Release the memory of the previous batch, which the caller has sent by now.
             _memory?.Add(-Interlocked.Exchange(ref _lastCharged, 0));
-            var news = await _news.Reader.ReadAsync(either.Token);
-            var size = SizeOf(news.Changes);
+            var batch = await _batches.Reader.ReadAsync(either.Token);
+            var size = SizeOf(batch.Changes);
             _lastCharged = size * (_memory?.Weight ?? 0);
-            if (_space.Return(size))
+            var acceptsEventsAgain = _bufferSpace.Return(size);
+            if (acceptsEventsAgain)
             {
                 _session.Resume();
             }
 
-            return news;
+            return batch;
         }
         catch (ChannelClosedException)
         {
@@ -100,7 +101,7 @@ internal sealed class WatchReader : IWatchConsumer, IDisposable
     /// <summary>Requests an empty batch that reports progress, unless batches are queued. Thread-safe.</summary>
     public void AskForProgress()
     {
-        if (_news.Reader.Count == 0)
+        if (_batches.Reader.Count == 0)
         {
             _session.RequestProgress([_watcher], _watcher);
         }
@@ -116,12 +117,12 @@ internal sealed class WatchReader : IWatchConsumer, IDisposable
         // would only pause it until there is space in the buffer.
         if (watcher.HasOverflowed)
         {
-            _news.Writer.TryComplete();
+            _batches.Writer.TryComplete();
             return true;
         }
 
         var size = SizeOf(changes);
-        if (_space.IsFull())
+        if (_bufferSpace.IsFull())
         {
             return false;
         }
@@ -132,18 +133,18 @@ internal sealed class WatchReader : IWatchConsumer, IDisposable
             return false;
         }
 
-        _space.Take(size);
-        return _news.Writer.TryWrite(new WatchNews(changes, upTo));
+        _bufferSpace.Take(size);
+        return _batches.Writer.TryWrite(new WatchBatch(changes, upTo));
     }
 
     /// <inheritdoc/>
-    public void Reached(Watcher? watcher, Revision revision) => _news.Writer.TryWrite(new WatchNews([], revision));
+    public void Reached(Watcher? watcher, Revision revision) => _batches.Writer.TryWrite(new WatchBatch([], revision));
 
     /// <inheritdoc/>
     public void Compacted(Watcher watcher, Revision oldest)
     {
         CompactedAt = oldest;
-        _news.Writer.TryComplete();
+        _batches.Writer.TryComplete();
     }
 
     /// <inheritdoc/>
@@ -164,11 +165,11 @@ internal sealed class WatchReader : IWatchConsumer, IDisposable
     private void End(Failure reason)
     {
         Error = reason;
-        _news.Writer.TryComplete();
+        _batches.Writer.TryComplete();
     }
 
     private long SizeOf(IReadOnlyList<WatchEvent> changes) => changes.Sum(change => change.SizeFor(_watcher));
 }
 
 /// <summary>A batch of watch events. With it, the watcher has all its events up to revision <c>UpTo</c>.</summary>
-internal sealed record WatchNews(IReadOnlyList<WatchEvent> Changes, Revision UpTo);
+internal sealed record WatchBatch(IReadOnlyList<WatchEvent> Changes, Revision UpTo);

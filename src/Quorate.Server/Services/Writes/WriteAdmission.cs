@@ -108,6 +108,8 @@ internal sealed class WriteAdmission(
             }
 
             write.Shortfall = result;
+
+            // Catch up once before rejecting the write, because space may just have been freed through another member.
             var hasCaughtUp = write.LastWait == WaitReason.LatestSize;
             return result.Fit switch
             {
@@ -144,11 +146,12 @@ internal sealed class WriteAdmission(
         var command = write.Command;
         var options = write.Options;
 
-        // These commands create no revision, so they need no author. Lease renewals must not have one: the author goes
+        // The excluded commands create no revision, so they need no author. Lease renewals must not have one: it goes
         // in the command header, and only renewals with empty headers can be batched into one log entry.
         // The put is tested first because that is cheaper than the test for AuthCommand, which is not sealed.
-        if (command is PutCommand
-            || command is not (LeaseRenewCommand or LeaseGrantCommand or AuthCommand or AlarmCommand))
+        var needsAuthor = command is PutCommand
+            || command is not (LeaseRenewCommand or LeaseGrantCommand or AuthCommand or AlarmCommand);
+        if (needsAuthor)
         {
             write.Author ??= authors.TryFind(options.Caller);
             if (write.Author is null)
@@ -168,10 +171,12 @@ internal sealed class WriteAdmission(
             return Rejected(WriteIds.Invalid);
         }
 
-        write.Proposal = new Proposal(write.Valid, options, auth.Stamp(head, options.Caller, command), write.Author);
+        head = auth.AddPrincipal(head, options.Caller, command);
+        write.Proposal = new Proposal(write.Valid, options, head, write.Author);
         return Admitted;
     }
 
+    // A stamp is a write's time and author. If the cluster does not record stamps yet, it may be about to.
     private AdmissionVerdict CheckStamps(in AdmissionState write) =>
         write.Author is not null && member.FeatureLevel is > 0 and < Stamp.FirstLevel
             ? WaitOnceFor(WaitReason.Stamps, write)

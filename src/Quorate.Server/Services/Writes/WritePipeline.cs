@@ -23,9 +23,9 @@ internal sealed class WritePipeline(
     IHostedMember member, Authorizer auth, Authors authors, Attempts attempts, CommandBounds bounds,
     WriteAdmission admission, StoreQuota quota, Proposer proposer, ReadPipeline reads)
 {
-    private static readonly TimeSpan LevelWaitMax = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan StampWaitMax = TimeSpan.FromSeconds(1);
 
-    private volatile bool _hasGivenUpOnLevel;
+    private volatile bool _hasGivenUpOnStamps;
 
     private ClaimConflicts Claims => field ??= new(auth, attempts, this, reads);
 
@@ -249,7 +249,7 @@ internal sealed class WritePipeline(
 
     private async ValueTask<Failure?> PauseAsync(CallOptions options)
     {
-        var mayContinue = await attempts.PauseAsync(options);
+        var mayContinue = await attempts.WaitToPollAsync(options);
         return mayContinue ? null : Failures.Of(RefusalReason.Overloaded);
     }
 
@@ -281,16 +281,16 @@ internal sealed class WritePipeline(
     {
         await attempts.WaitForLeaderAsync(options);
         var began = options.Deadline.Elapsed;
-        while (!_hasGivenUpOnLevel && options.Deadline.Left > LevelWaitMax && member.IsAboutToStamp)
+        while (!_hasGivenUpOnStamps && options.Deadline.Left > StampWaitMax && member.IsAboutToStamp)
         {
-            var mayContinue = await attempts.PauseAsync(options);
+            var mayContinue = await attempts.WaitToPollAsync(options);
             if (!mayContinue)
             {
                 break;
             }
 
             // Once one write has waited this long in vain, later writes skip the wait.
-            _hasGivenUpOnLevel |= options.Deadline.Elapsed - began > LevelWaitMax;
+            _hasGivenUpOnStamps |= options.Deadline.Elapsed - began > StampWaitMax;
         }
 
         return null;
