@@ -164,7 +164,8 @@ internal sealed unsafe class StateCheckpoint : IDisposable
 
     private void MarkNext()
     {
-        // Nothing more can be dead if the floors are unchanged, or if the remaining files begin after the compaction.
+        // Nothing more can be dead if no key range was compacted since the last checkpoint (the floors are equal), or
+        // if the remaining files begin after the compaction.
         var isMarkingDone = _floors == _set.Floors || _at == _marked.Length || _marked[_at].FirstRevision > Compact;
         if (isMarkingDone)
         {
@@ -243,6 +244,8 @@ internal sealed unsafe class StateCheckpoint : IDisposable
                 var value = ReadIfDamaged(record) is { } damaged ? damaged : ReadVerified(record);
                 var row = SegmentRow.Of(record, Owner.Table.Authors);
                 var isLinkedToWal = _writer.Add(row, value, record->Row, FindLink(record->Row));
+
+                // A linked value stays in its WAL file, so only its index entry is written.
                 WrittenBytes += isLinkedToWal ? row.Length : bytes;
                 read += bytes;
             }

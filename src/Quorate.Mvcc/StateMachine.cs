@@ -164,6 +164,7 @@ public sealed class StateMachine : IDisposable
 
             if (_applier.CommitLabel is { } label)
             {
+                // Report every transaction commit for statistics, even if it failed or no caller is waiting.
                 sink.CommitJudged(label, result, hasWritten: result.Revision != before);
             }
 

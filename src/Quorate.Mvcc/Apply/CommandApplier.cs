@@ -32,8 +32,8 @@ internal sealed class CommandApplier(WriteBatch batch)
         {
             CommittedKind.Noop => default,
             CommittedKind.Command when authError != ApplyError.None => new ApplyResult { Error = authError },
-            CommittedKind.Command when CommandHead.HasWriteId(entry.Payload.Span) => ApplyInSlot(entry),
-            CommittedKind.Command when CommandHead.HasRequestId(entry.Payload.Span) => ApplyOnce(entry),
+            CommittedKind.Command when CommandHead.HasWriteId(entry.Payload.Span) => ApplyWithWriteId(entry),
+            CommittedKind.Command when CommandHead.HasRequestId(entry.Payload.Span) => ApplyWithRequestId(entry),
             CommittedKind.Command => ApplyCommand(entry),
             CommittedKind.ConfigChange => ApplyConfig(entry),
             _ => throw new UnknownCommandException(
@@ -52,8 +52,9 @@ internal sealed class CommandApplier(WriteBatch batch)
         };
     }
 
-    // Applies a write that has a write id at most once. Its slot stores the result of the latest write, for retries.
-    private ApplyResult ApplyInSlot(in CommittedEntry entry)
+    // Applies a write that has a write id at most once. The id has a slot, in which a client runs one write at a time,
+    // and a sequence number. The slot stores the result of its latest write, for retries.
+    private ApplyResult ApplyWithWriteId(in CommittedEntry entry)
     {
         var headBytes = CommandHead.TryRead(entry.Payload.Span, out var head, out var kind, out _);
         if (batch.FeatureLevel < WriteSlots.FirstLevel)
@@ -61,6 +62,7 @@ internal sealed class CommandApplier(WriteBatch batch)
             throw UnknownCommandException.Level(WriteSlots.FirstLevel, batch.FeatureLevel);
         }
 
+        // Only these three commands may have a write id: WriteReplay cannot rebuild the result of any other.
         if (headBytes == 0 || kind is not (CommandFormat.Put or CommandFormat.DeleteRange or CommandFormat.Txn))
         {
             return new ApplyResult { Error = ApplyError.Malformed };
@@ -107,7 +109,7 @@ internal sealed class CommandApplier(WriteBatch batch)
     }
 
     // Applies a command that has a request id at most once. A retry gets the stored result.
-    private ApplyResult ApplyOnce(in CommittedEntry entry)
+    private ApplyResult ApplyWithRequestId(in CommittedEntry entry)
     {
         var headBytes = CommandHead.TryRead(entry.Payload.Span, out var head, out var kind, out var principal);
         if (headBytes == 0 || batch.FeatureLevel < batch.Tables.Sessions.Level)
@@ -141,6 +143,7 @@ internal sealed class CommandApplier(WriteBatch batch)
             return earlier;
         }
 
+        // The response is the stored result, or an error if the id was reused or its result may have been evicted.
         if (batch.Tables.Sessions.Replay(request, new Revision(triedAfter)) is { } response)
         {
             return response;
@@ -168,12 +171,15 @@ internal sealed class CommandApplier(WriteBatch batch)
     private ApplyResult ApplyCommand(in CommittedEntry entry)
     {
         var payload = entry.Payload.Span;
+
+        // StopsWrites means a CORRUPT alarm that an operator must disarm.
         if (batch.Tables.Alarms.StopsWrites && !IsAllowedWhileCorrupt(payload))
         {
             return new ApplyResult { Error = ApplyError.Corrupt };
         }
 
-        // A plain put is the most common command, so it is applied without decoding it into an object.
+        // A put without a request id is the most common command, so it is applied without decoding it into an object.
+        // The offset is 0 for any other command.
         var bodyOffset = PutReader.FindPlainBody(payload);
         if (bodyOffset > 0)
         {
@@ -208,6 +214,7 @@ internal sealed class CommandApplier(WriteBatch batch)
 
         return command switch
         {
+            // Only a put with a request id gets here.
             PutCommand put => ApplyPut(PutReader.Of(put), entry.WantsResult),
             DeleteRangeCommand delete => ApplyDeleteRange(delete, entry.WantsResult),
             CompactCommand compact => new ApplyResult { Error = new FloorApplier(batch).Compact(compact) },
@@ -328,6 +335,8 @@ internal sealed class CommandApplier(WriteBatch batch)
 
         batch.HashEffect(kind);
         batch.HashEffect(body);
+
+        // The commands of these tables need more than their own table and body, such as the keys or the log index.
         if (batch.Tables[at] is LeaseTable or LeaseCheckpoints)
         {
             return LeaseApplier.Apply(batch, kind, bytes, index);

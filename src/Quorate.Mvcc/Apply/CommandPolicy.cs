@@ -50,6 +50,7 @@ internal static class CommandPolicy
             return IsOnlySentByClients(kind) ? ApplyError.UserNameEmpty : ApplyError.None;
         }
 
+        // No user has such a long name. The check also bounds the stackalloc below.
         if (principal.Length > AuthLimits.NameBytesMax)
         {
             return ApplyError.PermissionDenied;
@@ -69,6 +70,8 @@ internal static class CommandPolicy
         {
             null => ApplyError.Malformed,
             true => ApplyError.None,
+
+            // A client without credentials gets a different error than a user who lacks permission.
             false => name is AuthTable.Anonymous ? ApplyError.UserNameEmpty : ApplyError.PermissionDenied,
         };
     }
@@ -84,6 +87,7 @@ internal static class CommandPolicy
     // Returns whether the user may run the command, or null if the command is malformed.
     private static bool? Allows(UserPermissions user, byte kind, ReadOnlyMemory<byte> body, WriteBatch batch)
     {
+        // A put is the most common command, so it is checked without decoding it into an object.
         if (kind == CommandFormat.Put)
         {
             if (!PutReader.TryRead(body.Span, out var put))
@@ -97,6 +101,7 @@ internal static class CommandPolicy
         var command = new CommandReader(body).ReadWhole(kind);
         return command is null ? null : CheckOf(mayUseLeases: true).Allows(command);
 
+        // Reading batch.Leased freezes the index of leased keys, so skip it if no lease will be checked.
         Check CheckOf(bool mayUseLeases) => new(
             user, mayUseLeases && !user.IsRoot ? batch.Leased : default,
             SharedClaims(batch.Tables.Claims, batch.FeatureLevel));
@@ -115,6 +120,7 @@ internal static class CommandPolicy
 
         public bool Allows(Command command) => user == UserPermissions.System || command switch
         {
+            // This is a login, so the caller is not authenticated yet.
             AuthCommand.IssueToken => true,
             _ when !user.IsKnown => false,
             PutCommand put => AllowsPut(PutReader.Of(put)),
@@ -123,6 +129,8 @@ internal static class CommandPolicy
             CommitCommand commit => AllowsCommit(commit),
             ClaimCommand claim => CanWriteAll(claim.Spans) && CanEndClaims(claim.TransactionId),
             ReleaseCommand release => CanEndClaims(release.TransactionId),
+
+            // Access to a lease depends on its keys, and a new lease has none.
             LeaseGrantCommand => true,
             LeaseRenewCommand renew => CanWriteLease(renew.Id),
             LeaseRevokeCommand revoke => CanWriteLease(revoke.Id),

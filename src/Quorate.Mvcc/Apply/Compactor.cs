@@ -124,6 +124,8 @@ internal sealed unsafe class Compactor(KvTable table)
             if (_at >= _log.Count - 1)
             {
                 _at = BetweenPasses;
+
+                // A compaction that arrived during this pass needs another one.
                 _isPassPending = _wantsPass;
                 return false;
             }
@@ -160,6 +162,8 @@ internal sealed unsafe class Compactor(KvTable table)
         for (var at = _at; at < _log.Count - 1 && IsSparse(_log[at]); at++)
         {
             var used = _log[at].Bytes;
+
+            // Neither size limit applies to the first chunk, or an oversized chunk could never be reclaimed.
             if (count > 0 && usedBytes + used > (long)_log.ChunkBytes * RunChunksMax)
             {
                 break;
@@ -221,6 +225,7 @@ internal sealed unsafe class Compactor(KvTable table)
             var rest = part with { Start = RewritePart(part, ref bytesLeft) };
             if (rest.Bytes > 0)
             {
+                // The budget ran out inside this chunk. Its remainder stays in the log for the next step.
                 replacements.Add(rest);
             }
             else
@@ -240,6 +245,8 @@ internal sealed unsafe class Compactor(KvTable table)
         if (_runParts == 0)
         {
             StoreInvariant.Holds(_target is null || _target.Used == _target.Capacity, "what is kept is what is moved");
+
+            // Resume the pass after the new chunk. There is none if no record survived.
             _at += _target is null ? 0 : 1;
             _target = null;
         }

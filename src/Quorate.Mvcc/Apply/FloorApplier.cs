@@ -81,8 +81,9 @@ internal sealed unsafe class FloorApplier(WriteBatch batch)
 
     private bool IsPinned(Revision revision) => batch.Tables.Claims.OldestPin is { } pin && revision > pin.Revision;
 
-    // Compacts every key range to the given revision, and the ranges of one limited prefix further. A range stops at
-    // an earlier revision if its retention policy still requires the history.
+    // Compacts every key range to the given revision. A prefixCompaction names a prefix that has a usage limit, and
+    // compacts its ranges further. A range stops at an earlier revision if its retention policy still requires the
+    // history.
     private void Advance(
         FloorTable table, Revision compaction, long nowMs, CompactPrefixCommand? prefixCompaction = null)
     {
@@ -95,6 +96,7 @@ internal sealed unsafe class FloorApplier(WriteBatch batch)
         var hasOneFloor = !hasRetention && batch.Floors.IsUniform && limitPolicy < 0;
         if (hasOneFloor)
         {
+            // The clock by which history expires is 0 while there is no retention policy.
             batch.RaiseFloors(table.WithClock(0), new Revision(compact));
             return;
         }
@@ -111,6 +113,8 @@ internal sealed unsafe class FloorApplier(WriteBatch batch)
         for (var at = 0; at < ranges.Count; at++)
         {
             var policy = policies.Innermost(ranges[at].Start);
+
+            // A nested prefix with a limit of its own is not compacted with the outer one.
             var isInCompactedPrefix = limitPolicy >= 0 && policies.NearestLimited(policy) == limitPolicy;
             var seconds = policies.RetentionAt(policy);
             var upTo = isInCompactedPrefix ? prefixCompaction!.Revision : compaction.Value;

@@ -53,6 +53,7 @@ internal static class LeaseApplier
             return new ApplyResult { Error = ApplyError.Malformed };
         }
 
+        // A lease counts toward the quota, so the NOSPACE alarm blocks a grant as it does a put.
         if (batch.Tables.Alarms.StopsPuts)
         {
             return new ApplyResult { Error = ApplyError.NoSpace };
@@ -63,7 +64,8 @@ internal static class LeaseApplier
             return new ApplyResult { Error = ApplyError.LeaseExists };
         }
 
-        // Lease ids can be reused. GrantRevision distinguishes this lease's key versions from an earlier lease's.
+        // Lease ids can be reused. GrantRevision distinguishes this lease's key versions from an earlier lease's. Below
+        // this feature level, snapshots have no such field, so it stays 0.
         lease = lease with { GrantRevision = batch.FeatureLevel >= Stamp.FirstLevel ? batch.Revision.Value : 0 };
         batch.Replace(batch.Tables.Leases.With(lease));
         batch.LeaseChanges.Granted.Add(lease.Id);

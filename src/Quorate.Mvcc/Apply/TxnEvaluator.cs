@@ -9,7 +9,7 @@ namespace Quorate.Mvcc;
 internal struct TxnEvaluator(
     WriteBatch batch, WriteTrace trace, TxnPlan plan, ReadOnlyMemory<byte> body, bool wantsResult)
 {
-    private static readonly PutOperationResult PlainPut = new([]);
+    private static readonly PutOperationResult PutWithoutPrevKv = new([]);
 
     private Queue<byte[]>? _storedValues;
     private int _at;
@@ -127,7 +127,7 @@ internal struct TxnEvaluator(
                 var put = PutOf(step);
                 var stored = put.IgnoreValue ? _storedValues!.Dequeue() : null;
                 OperationResult? previous = PutApplier.Put(batch, put, wantsResult, stored);
-                return previous ?? PlainPut;
+                return previous ?? PutWithoutPrevKv;
             case CommandFormat.DeleteRange:
                 var delete = (DeleteRangeCommand)Decode(step);
                 var deleted = batch.DeleteRange(delete.Key.Span, delete.RangeEnd.Span);

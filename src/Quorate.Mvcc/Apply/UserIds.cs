@@ -45,6 +45,7 @@ internal static class UserIds
     /// </summary>
     public static Command? ScopeClaims(WriteBatch batch, ReadOnlySpan<byte> principal, Command? command)
     {
+        // A transaction id of 0 means that the commit has no claims to release, so it must stay 0.
         if (!UsesPerUserIds(batch, principal) || command is CommitCommand { TransactionId: 0 }
             || batch.Tables.Auth.PermissionsOf(Encoding.UTF8.GetString(principal)).IsRoot)
         {

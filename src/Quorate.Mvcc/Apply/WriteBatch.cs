@@ -254,6 +254,7 @@ internal sealed unsafe class WriteBatch(KvTable table, StateMachineOptions optio
         var stamp = FeatureLevel < Stamp.FirstLevel ? default : CommandHead.StampOf(_command.Span);
         if (_changes == 0 && stamp.IsKnown)
         {
+            // The table changes only to record a gap between timestamps that is long enough to be a clock jump.
             var clock = Tables.Clock.Advance(LastStampMs, stamp.UnixMs);
             if (clock != Tables.Clock)
             {

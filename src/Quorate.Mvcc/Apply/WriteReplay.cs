@@ -29,6 +29,8 @@ internal sealed class WriteReplay(WriteSlots.Row first, ReadFloors floors)
         };
         if (_cannotRebuild)
         {
+            // A revision that the write read is no longer readable, or its branches and delete counts were too many to
+            // store.
             return new ApplyResult { Error = ApplyError.RequestIdForgotten };
         }
 
@@ -39,6 +41,8 @@ internal sealed class WriteReplay(WriteSlots.Row first, ReadFloors floors)
             Exceeded = first.Exceeded,
             Revision = _position.Visible,
             Deleted = command is DeleteRangeCommand ? _position.Changes : 0,
+
+            // A result that still has key-values to read is returned as Pending instead.
             Txn = _hasReads ? null : rebuilt as TxnResult,
             Pending = _hasReads && wantsResult ? new PendingResult(rebuilt!) : null,
         };

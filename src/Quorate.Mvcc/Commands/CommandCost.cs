@@ -32,7 +32,7 @@ internal static class CommandCost
         var body = command[headBytes..];
         return command[1] switch
         {
-            CommandFormat.Put => IsPlainPut(body) ? 1 : Unbounded,
+            CommandFormat.Put => IsCheapPut(body) ? 1 : Unbounded,
             CommandFormat.Txn => CountTxn(body),
             CommandFormat.LeaseGrant or CommandFormat.LeaseRenew => 1,
             CommandFormat.LeaseRenewBatch => 1 + (body.Length / sizeof(long) / RenewalsPerOperation),
@@ -40,7 +40,8 @@ internal static class CommandCost
         };
     }
 
-    private static bool IsPlainPut(ReadOnlySpan<byte> body) =>
+    // A put with IgnoreValue reads the stored value, which may be on disk.
+    private static bool IsCheapPut(ReadOnlySpan<byte> body) =>
         body is not [var flags, ..] || (flags & CommandFormat.IgnoreValueFlag) == 0;
 
     private static int CountTxn(ReadOnlySpan<byte> body)
@@ -87,8 +88,9 @@ internal static class CommandCost
     // client.
     private static long LengthIfCheapOperation(ReadOnlySpan<byte> operation) => operation switch
     {
-        // Four length bytes follow the kind. In a delete, the four zeros are the length of an empty range end.
-        [CommandFormat.Put, _, _, _, _, .. var put] when IsPlainPut(put) => MeasureOperation(operation),
+        // Four length bytes follow the kind. A delete continues with its flags (1 byte), the length of its key (4), and
+        // the length of its range end (4), which is 0 for a single key.
+        [CommandFormat.Put, _, _, _, _, .. var put] when IsCheapPut(put) => MeasureOperation(operation),
         [CommandFormat.DeleteRange, _, _, _, _, _, _, _, _, _, 0, 0, 0, 0, ..] => MeasureOperation(operation),
         [CommandFormat.Range, _, _, _, _, ..] => MeasureOperation(operation),
         _ => 0,

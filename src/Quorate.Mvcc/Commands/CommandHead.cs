@@ -181,6 +181,8 @@ public readonly record struct CommandHead(
                 Request = BinaryPrimitives.ReadUInt64LittleEndian(source[(at + sizeof(ulong))..]),
             };
             at += 2 * sizeof(ulong);
+
+            // Session 0 means "no id", which contradicts the flag.
             if (head.Session == 0)
             {
                 return 0;

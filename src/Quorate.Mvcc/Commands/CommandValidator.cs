@@ -142,6 +142,7 @@ public static partial class CommandValidator
             return KeyMissing;
         }
 
+        // Lease and NotEqual are the last values of their enums.
         var isKnown = compare.Target <= CompareTarget.Lease && compare.Relation <= CompareRelation.NotEqual;
         var hasOneOperand = compare.Target == CompareTarget.Value ? compare.Number == 0 : compare.Value.IsEmpty;
         return isKnown && hasOneOperand

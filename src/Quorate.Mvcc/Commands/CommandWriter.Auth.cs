@@ -11,6 +11,8 @@ internal ref partial struct CommandWriter
         AuthUser user => NameLength(user.Name) + CountedLength(user.PasswordHash) + sizeof(byte) + (2 * sizeof(ulong))
             + sizeof(int) + user.Roles.Sum(NameLength),
         SimpleToken token => TokenHash.Bytes + NameLength(token.User) + (2 * sizeof(long)),
+
+        // An AuthStateRow: whether auth is enabled, and its revision.
         _ => sizeof(byte) + sizeof(ulong),
     };
 
@@ -51,6 +53,8 @@ internal ref partial struct CommandWriter
         AuthCommand.GrantPermission(var role, var permission) => NameLength(role) + permission.Bytes,
         AuthCommand.RevokePermission(var role, var key, var end) =>
             NameLength(role) + CountedLength(key) + CountedLength(end),
+
+        // Enable and Disable have only the action byte.
         _ => 0,
     };
 

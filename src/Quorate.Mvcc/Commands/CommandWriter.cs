@@ -47,7 +47,7 @@ internal ref partial struct CommandWriter(Span<byte> target)
                 break;
             case DeleteRangeCommand delete:
                 Byte(delete.PrevKv ? CommandFormat.PrevKvFlag : (byte)0);
-                KeyAndEnd(delete.Key.Span, delete.RangeEnd.Span);
+                Pair(delete.Key.Span, delete.RangeEnd.Span);
                 break;
             case TxnCommand txn:
                 WriteTxn(txn);
@@ -81,6 +81,7 @@ internal ref partial struct CommandWriter(Span<byte> target)
                 Int64(expire.UnixMs);
                 break;
             case CompactCommand compact:
+                // CompactAtPresent (long.MinValue) means "the current revision", so an explicit one must stay above it.
                 Int64(compact.Revision is { } revision
                     ? Math.Max(revision, CommandFormat.CompactAtPresent + 1)
                     : CommandFormat.CompactAtPresent);
@@ -157,6 +158,8 @@ internal ref partial struct CommandWriter(Span<byte> target)
         DowngradeCommand => CommandFormat.Downgrade,
         PolicyCommand => CommandFormat.Policy,
         MemberPublishCommand => CommandFormat.MemberPublish,
+
+        // Older members know only this alarm. The others have their own kind, which needs a higher feature level.
         AlarmCommand { Alarm.Kind: AlarmKind.NoSpace, ClearsItself: false } => CommandFormat.Alarm,
         AlarmCommand => CommandFormat.AnyAlarm,
         LeaseGrantCommand => CommandFormat.LeaseGrant,
@@ -223,7 +226,7 @@ internal ref partial struct CommandWriter(Span<byte> target)
             | (put.PrevKv ? CommandFormat.PrevKvFlag : 0);
         Byte((byte)flags);
         Int64(put.Lease);
-        KeyAndEnd(put.Key.Span, put.Value.Span);
+        Pair(put.Key.Span, put.Value.Span);
     }
 
     private void WriteTxn(TxnCommand txn)
@@ -300,7 +303,7 @@ internal ref partial struct CommandWriter(Span<byte> target)
         Int64(query.MaxModRevision);
         Int64(query.MinCreateRevision);
         Int64(query.MaxCreateRevision);
-        KeyAndEnd(query.Key.Span, query.RangeEnd.Span);
+        Pair(query.Key.Span, query.RangeEnd.Span);
     }
 
     private void WritePublish(MemberPublishCommand publish)
@@ -314,7 +317,7 @@ internal ref partial struct CommandWriter(Span<byte> target)
         }
     }
 
-    private void KeyAndEnd(ReadOnlySpan<byte> first, ReadOnlySpan<byte> second)
+    private void Pair(ReadOnlySpan<byte> first, ReadOnlySpan<byte> second)
     {
         Int32(first.Length);
         Int32(second.Length);

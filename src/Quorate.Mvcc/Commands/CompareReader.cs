@@ -40,6 +40,8 @@ internal readonly ref struct CompareReader
             return false;
         }
 
+        // The fixed fields are the target (1 byte), the relation (1), the number (8), and the lengths of the key, range
+        // end and value (4 each).
         long keyEnd = BinaryPrimitives.ReadUInt32LittleEndian(source[10..]);
         var valueStart = keyEnd + BinaryPrimitives.ReadUInt32LittleEndian(source[14..]);
         var valueEnd = valueStart + BinaryPrimitives.ReadUInt32LittleEndian(source[18..]);

@@ -36,6 +36,7 @@ internal readonly ref struct PutReader
     /// </summary>
     public static int FindPlainBody(ReadOnlySpan<byte> payload) => payload switch
     {
+        // A header without flags has no optional fields to skip.
         [CommandFormat.Version, CommandFormat.Put, 0, ..] => CommandFormat.HeadBytes,
         [CommandFormat.Version, CommandFormat.Put, var flags, ..] when CommandHead.AreKnownWithoutRequestId(flags) =>
             CommandHead.TryRead(payload, out _, out _, out _),

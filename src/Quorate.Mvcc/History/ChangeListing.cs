@@ -67,6 +67,8 @@ internal sealed class ChangeListing
     private static HistoryToken StartOf(ReadView view, HistoryQuery query, long nowMs)
     {
         var current = view.Revision.Value;
+
+        // RevisionAt(time).After is the first revision that is later than that time.
         var since = 0L;
         if (query.From is { } from)
         {
@@ -96,6 +98,8 @@ internal sealed class ChangeListing
                 }
 
                 _position = new HistoryToken(since, revision, State: 0);
+
+                // Stop only between revisions, because a revision must be read completely to list it in key order.
                 if (visits >= _query.VisitsMax)
                 {
                     return false;
@@ -151,6 +155,7 @@ internal sealed class ChangeListing
             var omitted = i + 1 == allowed ? _matches - allowed : 0;
             if (!_page.TryAdd(VersionPair.Of(changes[i]) with { Omitted = omitted }, _query))
             {
+                // The next page resumes after the last listed key, or at the same key if this call listed none.
                 var key = i == 0 ? _position.Key : HistoryToken.Between(changes[i - 1].Key, changes[i].Key);
                 _position = _position with { State = listedEarlier + i, Key = key };
                 return false;

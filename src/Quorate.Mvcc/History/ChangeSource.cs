@@ -118,6 +118,8 @@ internal static class ChangeSource
             if (record is null || record->ModRevision != _largeRevision)
             {
                 record = _back.Next();
+
+                // Going backward, a revision's last change comes first, so its sub-revision shows the revision's size.
                 var isLarge = record is not null && record->SubRevision >= largeChanges;
                 _largeRevision = isLarge ? record->ModRevision : 0;
                 if (_largeRevision != 0)

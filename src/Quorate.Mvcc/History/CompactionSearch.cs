@@ -98,6 +98,7 @@ internal static unsafe class CompactionSearch
                 var key = Record.Key(record);
                 if (Covers(root.Tables.Policies, limitPolicy, key))
                 {
+                    // Versions that are already compacted free nothing. A previous tombstone was counted on its own.
                     var floor = root.Floors.Of(key);
                     var previous = reader.Previous(record, floor);
                     bytes += previous is null || previous->IsTombstone ? 0 : SizeOf(previous);

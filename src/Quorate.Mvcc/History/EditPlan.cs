@@ -126,7 +126,8 @@ internal sealed class EditPlan
         var unresolved = point.Resolve(_view, revert.Keys, nowMs, out var target);
         if (unresolved is not null)
         {
-            // Purged or excluded keys must not prevent the revert, so retry with the range that limits it.
+            // Purged or excluded keys must not prevent the revert. Retry with LimitingRange: of the other keys, the
+            // range with the shortest history.
             unresolved = point.Resolve(_view, scope.LimitingRange, nowMs, out target);
         }
 
@@ -136,11 +137,14 @@ internal sealed class EditPlan
         }
 
         Resolved = target;
+
+        // Warn if the time is ambiguous, because revisions share it or the clock was set back.
         if (revert.To.TimeAt(nowMs) is { } time && EditWarning.OfTime(_view.Root, time, target, nowMs) is { } warning)
         {
             Warnings.Add(warning);
         }
 
+        // A key that is compacted beyond the target was purged. It cannot be restored, so it is listed as skipped.
         SkipPurged(scope, target);
         var fault = PlanUntilFault(
             scope.Keys.Ranges.SelectMany(_history.Keys).Where(latest => _history.FloorOf(latest.Key, []) <= target),

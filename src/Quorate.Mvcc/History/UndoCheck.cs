@@ -10,6 +10,8 @@ internal static class UndoCheck
     public static HistoryFault? Run(ReadView view, KeyEdit.Undo undo, EditScope scope)
     {
         var revision = undo.Revision;
+
+        // The floor is the oldest readable revision of these keys. An undo reads the revision before the one it undoes.
         var floor = scope.Floor;
         if (revision > view.Revision.Value)
         {

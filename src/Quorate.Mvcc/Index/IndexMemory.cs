@@ -97,6 +97,7 @@ internal sealed unsafe class IndexMemory(int retiredMax, bool poison) : IDisposa
             return;
         }
 
+        // Nodes have fixed sizes, so some are kept for reuse. Separator keys vary in size.
         var spare = head->Kind == BlockKind.Leaf ? _spareLeaves : _spareInner;
         if (head->Kind != BlockKind.Separator && spare.Count < SpareMax)
         {

@@ -20,6 +20,7 @@ internal sealed unsafe partial class KeyIndex
         _root = UpsertUnder(_root, key, value, isLast: true, ref split, out var before);
         if (split.Right is not null)
         {
+            // The root has split, so the tree grows by one level.
             var root = memory.NewNode(BlockKind.Inner, _batch);
             root->Values[0] = (ulong)_root;
             root->Head.Count = 1;
@@ -76,7 +77,8 @@ internal sealed unsafe partial class KeyIndex
         // inserts produce full leaves.
         var from = isLast && at == IndexNode.EntriesMax ? at : Half;
         var right = SplitOff(leaf, from);
-        if (at <= from && from == Half)
+        var belongsInLeftHalf = at <= from && from == Half;
+        if (belongsInLeftHalf)
         {
             InsertEntry(leaf, at, key, value, separator: 0);
         }

@@ -39,6 +39,8 @@ internal sealed class CheckpointLoader : IDisposable
         var info = _checkpoint.Root.Segments[_loaded.Count];
         var table = _state!.Table;
         var offsets = GC.AllocateUninitializedArray<int>(info.Rows);
+
+        // Versions are numbered from 1, consecutively across all files.
         var firstRow = _loaded is [.., var last] ? last.LastRow + 1 : 1;
         var firstRevision = 0L;
         _index.Load(file, info);

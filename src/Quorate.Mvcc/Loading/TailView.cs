@@ -150,10 +150,13 @@ public sealed unsafe class TailView : IDisposable
         TxnCommand txn => txn.Compares.Select(static compare => new KeySpan(compare.Key, compare.RangeEnd))
             .Concat(txn.Success.Concat(txn.Failure).SelectMany(SpansOf)),
         CommitCommand commit => commit.TouchedSpans(),
+
+        // Applying a new prefix policy measures the usage of all keys under the prefix.
         PolicyCommand { IsForUser: false, Name: var prefix } => [new KeySpan(prefix, KeyRange.PrefixEnd(prefix.Span))],
         _ => [],
     };
 
+    // A range read needs no keys, because it runs only if its result is requested.
     private static IEnumerable<KeySpan> SpansOf(TxnOperation operation) => operation switch
     {
         TxnOperation.Put put => SpansOf(put.Command),

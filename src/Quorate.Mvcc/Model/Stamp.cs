@@ -62,7 +62,7 @@ internal readonly ref struct Stamp(long unixMs, AuthorKind kind, ReadOnlySpan<by
     {
         var packed = new PackedStamp(BinaryPrimitives.TryReadUInt64LittleEndian(source, out var bits) ? bits : 0);
 
-        // Unless the name is interned, which an encoded one never is, packed.Name is its length in bytes.
+        // Here packed.Name is the length of the name. Only a stamp in memory may be interned, and have an id there.
         var isValid = packed is { UnixMs: > 0, IsInterned: false } && packed.Kind switch
         {
             AuthorKind.User or AuthorKind.Address => packed.Name <= NameBytesMax,

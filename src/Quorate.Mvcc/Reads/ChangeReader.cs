@@ -87,6 +87,8 @@ internal sealed unsafe class ChangeReader : IDisposable
         ReadView view, ReadOnlySpan<byte> key, ReadOnlySpan<byte> rangeEnd, long from, ref int budget)
     {
         var oldest = view.Root.ReadFloors.Of(key, rangeEnd).Value;
+
+        // At the compact revision itself, a record's link to its previous version may point to freed memory.
         if (from <= oldest)
         {
             return null;

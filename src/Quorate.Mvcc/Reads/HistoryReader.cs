@@ -24,7 +24,8 @@ internal readonly struct HistoryReader(ReadView view)
             return bounds.AtOrBefore;
         }
 
-        // The records show no readable revision. Fall back to the highest floor, if its time was saved.
+        // The records show no readable revision. Fall back to the oldest revision at which the whole range is readable
+        // (its highest floor), if compaction saved its time.
         if (root.Floors.FindHighest(key, rangeEnd) is not { UnixMs: > 0 } range)
         {
             return null;

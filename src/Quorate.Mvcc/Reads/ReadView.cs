@@ -291,8 +291,9 @@ public sealed class ReadView : IDisposable
         return Root;
     }
 
-    // Returns the set's next version and its value's length, or null at the end. `reads` decides, by revision and sub-
-    // revision, whether to load the value. A retained version is one that only its range's lower floor keeps.
+    // Returns the set's next version and its value's length, or null at the end. `reads` decides, by revision and
+    // sub-revision, whether to load the value. A retained version is one that the store's compact revision would
+    // discard, but whose key is compacted less far, for example because of a retention policy.
     private unsafe (KeyVersion, int)? NextKept(
         ref RecordScan scan, ValueReader values, Func<long, uint, bool> reads, VersionSet set)
     {

@@ -63,6 +63,8 @@ public sealed class RecordAudit
     public unsafe bool Step(ReadView view, int bytesMax)
     {
         ArgumentNullException.ThrowIfNull(view);
+
+        // A compaction changes which records are hashed, and installing a snapshot unloads them from memory.
         if (view.CompactRevision != CompactRevision || view.Root.IsUnloaded)
         {
             return false;

@@ -9,7 +9,7 @@ internal static class RequestReplay
     /// </summary>
     /// <param name="sessions">The results of recent requests.</param>
     /// <param name="request">The request.</param>
-    /// <param name="firstTriedAfter">See <see cref="CommitCommand.FirstTriedAfter"/>.</param>
+    /// <param name="firstTriedAfter">For a retry, a revision from before its first attempt; otherwise 0.</param>
     public static ApplyResult? Replay(
         this SessionTable sessions, SessionTable.Row request, Revision firstTriedAfter = default)
     {

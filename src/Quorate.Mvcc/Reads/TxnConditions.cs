@@ -109,6 +109,7 @@ internal readonly unsafe struct TxnConditions(KvReader reader, Revision current,
             var record = reader.VersionAt(cursor.Value, KvReader.Newest);
             if (record is null)
             {
+                // The key is deleted, but still in the index.
                 continue;
             }
 

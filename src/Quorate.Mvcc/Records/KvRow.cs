@@ -91,6 +91,7 @@ internal readonly ref struct KvRow
         var flags = IsTombstone ? StateFormat.TombstoneFlag : 0;
         if (Stamp.IsKnown)
         {
+            // Only a version with a stamp (a time and an author) is ever marked as the last of its revision.
             flags |= StateFormat.StampFlag | (EndsRevision ? StateFormat.EndFlag : 0);
         }
 

@@ -29,6 +29,8 @@ internal static class CacheWarmer
         }
 
         var offsets = segment.Offsets;
+
+        // A row numbers a value in the whole store, and an ordinal within this file.
         var ordinal = segment.OrdinalOf(row);
 
         // Take the aligned group of RowsMax values, and shrink it to WindowBytes on each side of the value's start.
@@ -57,7 +59,7 @@ internal static class CacheWarmer
         {
             for (var at = first; at < end; at++)
             {
-                var neighbor = segment.Rows?[at] ?? segment.FirstRow + at;
+                var neighbor = segment.RowAt(at);
                 if (!cache.Contains(neighbor))
                 {
                     cache.Add(neighbor, bytes[(offsets[at] - offsets[first])..(EndOf(at) - offsets[first])]);
@@ -67,6 +69,7 @@ internal static class CacheWarmer
 
         ArrayPool<byte>.Shared.Return(buffer);
 
+        // The last value ends where the file's index begins.
         int EndOf(int at) => at + 1 < offsets.Length ? offsets[at + 1] : segment.Info.IndexOffset;
     }
 }

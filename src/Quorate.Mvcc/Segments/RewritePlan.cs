@@ -26,6 +26,7 @@ internal static class RewritePlan
         // take a long time, so start with the likeliest: those with dead versions.
         for (var at = 0; at < segments.Length && bytesMax > 0; at++)
         {
+            // A segment with a damaged value is skipped, because that value cannot be copied.
             if (segments[at] is { Info.Dead.Length: > 0, File.Damage: not SegmentDamage.Value } segment
                 && segment.MayHoldPurged(firstCleanId))
             {

@@ -42,4 +42,7 @@ internal sealed record Segment(
         StoreInvariant.Holds((ulong)ordinal < (ulong)Offsets.Length, "every version that can be read has a value");
         return (int)ordinal;
     }
+
+    /// <summary>The inverse of <see cref="OrdinalOf"/>.</summary>
+    public long RowAt(int ordinal) => Rows?[ordinal] ?? FirstRow + ordinal;
 }

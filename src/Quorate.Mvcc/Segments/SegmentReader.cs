@@ -34,7 +34,9 @@ internal struct SegmentReader(int readAheadBytes) : IDisposable
         return _buffer.AsSpan(0, length);
     }
 
-    /// <summary>Reads one value, which is valid until the next call. Throws if it is damaged.</summary>
+    /// <summary>
+    /// Reads one value, which is valid until the next call. Throws if it is damaged and no intact copy is available.
+    /// </summary>
     /// <param name="file">The file.</param>
     /// <param name="offset">Where the value begins.</param>
     /// <param name="row">Its entry in the index.</param>

@@ -350,6 +350,7 @@ internal sealed unsafe class KvTable : IVersionSink, IDisposable
     // writes the key again.
     private void CountOutdated(Record* record, Record* before)
     {
+        // _tombstones has the size of the tombstones in the latest revision, which are not eligible yet.
         if (record->ModRevision != _tombstones.Revision)
         {
             _outdatedBytes += _tombstones.Bytes;

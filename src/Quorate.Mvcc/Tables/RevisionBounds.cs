@@ -33,6 +33,8 @@ internal readonly record struct RevisionBounds(long AtOrBefore, long After, long
             }
 
             var time = root.TimeOf(record);
+
+            // A time of 0 means no timestamp. Such a revision sorts first, but is not known to be before unixMs.
             if (time > Math.Max(0, unixMs))
             {
                 high = middle;

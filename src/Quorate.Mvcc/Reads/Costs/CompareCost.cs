@@ -85,9 +85,11 @@ internal unsafe struct CompareCost
             var record = reader.VersionAt(cursor.Value, KvReader.Newest);
             if (record is null)
             {
+                // The key is deleted, but still in the index.
                 continue;
             }
 
+            // Records have checksums only if the store keeps its values in segment files.
             var differs = record->ValueLength != compare.Value.Length
                 || (reader.Segments is not null && record->Checksum != checksum);
             if (differs && compare.Relation == CompareRelation.Equal)

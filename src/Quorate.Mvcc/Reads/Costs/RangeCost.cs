@@ -27,6 +27,8 @@ internal static class RangeCost
             for (; !place.IsAt(end) && (resultsLeft > 0 || !stopsAtLimit); place.MoveNext())
             {
                 var record = reader.VersionAt(place.Value, KvReader.Newest);
+
+                // A deleted key (null) or one beyond the limit costs a visit, but nothing is copied.
                 if (record is not null && resultsLeft > 0)
                 {
                     resultsLeft--;

@@ -38,6 +38,7 @@ internal static class RangeReader
     {
         if (revision <= 0)
         {
+            // This means the newest revision, which is always readable.
             return ReadError.None;
         }
 

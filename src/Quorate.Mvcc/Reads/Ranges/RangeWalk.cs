@@ -94,6 +94,7 @@ internal unsafe ref struct RangeWalk(KvReader reader, RangeQuery query, long rev
             return;
         }
 
+        // The cursor may only narrow the range. IsFromKey means that the range has no upper bound.
         if (!cursor.IsEmpty && (KeyRange.IsFromKey(to) || cursor.SequenceCompareTo(to) < 0))
         {
             to = cursor;
@@ -180,6 +181,8 @@ internal unsafe ref struct RangeWalk(KvReader reader, RangeQuery query, long rev
 
         var seen = Record.Key(_lastVisited);
         var common = seen.CommonPrefixLength(key);
+
+        // Cut the greater of the two keys after the first byte in which they differ.
         return (goesDown ? seen : key)[..(common + 1)].ToArray();
     }
 

@@ -31,6 +31,8 @@ internal static unsafe class ResidentGet
     public static RangeResult? TryRead(ReadView view, in RangeQuery query, IRangeSink sink, out Miss miss)
     {
         miss = Miss.OtherQuery;
+
+        // The order matters even for one key: if the sink is full, a descending read returns a different cursor.
         if (query is not { RangeEnd.IsEmpty: true, Revision: <= 0, KeysOnly: false, CountOnly: false, Filters: false }
             || query.Order == SortOrder.Descend || sink.Values != ValueUse.Bytes)
         {
@@ -47,6 +49,7 @@ internal static unsafe class ResidentGet
         scoped ReadOnlySpan<byte> value;
         if (!ValueReader.TryReadFromMemory(reader.Segments, record, out value))
         {
+            // The value is in a segment file. It can be copied without waiting only if it is cached ("resident").
             Span<byte> copy = stackalloc byte[Math.Min(record->ValueLength, ValueBytesMax)];
             if (copy.Length < record->ValueLength)
             {

@@ -102,6 +102,7 @@ public sealed class AlarmTable : ReplicatedTable
 
         if (others.Length >= AlarmsMax)
         {
+            // A full alarm table has no error code of its own.
             error = ApplyError.TooManyMembers;
             return this;
         }

@@ -112,6 +112,7 @@ internal sealed partial class AuthTable
             return ApplyError.UserNotFound;
         }
 
+        // A user who was created without a password never gets one, although the command succeeds.
         var hash = user.NoPassword ? [] : passwordHash.ToArray();
         if (hash.Length > AuthLimits.PasswordHashBytesMax)
         {
@@ -280,7 +281,8 @@ internal sealed partial class AuthTable
             return ApplyError.AuthFailed;
         }
 
-        // The password was verified before this command was proposed, and may have changed since.
+        // The password was verified before this command was proposed, and may have changed since. A token that already
+        // exists is rejected too, because its hash must identify one login.
         if (user.PasswordRevision != issue.PasswordRevision || Tokens.Find(issue.Hash) is not null)
         {
             return ApplyError.AuthFailed;

@@ -25,7 +25,8 @@ internal sealed class WriteSlots : ReplicatedTable
 
     public static readonly WriteSlots Empty = new([], evictedUpTo: 0);
 
-    private const int FixedBytes = (5 * sizeof(ulong)) + 1;
+    private const int ErrorOffset = 5 * sizeof(ulong);
+    private const int FixedBytes = ErrorOffset + 1;
 
     private readonly ImmutableList<Row> _bySlot;
 
@@ -82,7 +83,7 @@ internal sealed class WriteSlots : ReplicatedTable
         BinaryPrimitives.WriteUInt64LittleEndian(target[16..], write.Fingerprint);
         BinaryPrimitives.WriteUInt64LittleEndian(target[24..], write.Index);
         BinaryPrimitives.WriteInt64LittleEndian(target[32..], write.Before.Value);
-        target[40] = (byte)write.Error;
+        target[ErrorOffset] = (byte)write.Error;
         write.Trace.CopyTo(target[FixedBytes..]);
         write.Exceeded?.Write(target[FixedBytes..]);
     }
@@ -100,7 +101,9 @@ internal sealed class WriteSlots : ReplicatedTable
         }
 
         Require(row.Length >= FixedBytes, "has slots of at least 41 bytes");
-        var hasLimit = (ApplyError)row[40] == ApplyError.LimitExceeded;
+
+        // After the fixed fields comes the limit that rejected the write, or else its Trace.
+        var isOverLimit = (ApplyError)row[ErrorOffset] == ApplyError.LimitExceeded;
         var write = new Row(
             BinaryPrimitives.ReadUInt64LittleEndian(row),
             BinaryPrimitives.ReadUInt64LittleEndian(row[8..]),
@@ -108,12 +111,12 @@ internal sealed class WriteSlots : ReplicatedTable
             BinaryPrimitives.ReadUInt64LittleEndian(row[24..]),
             new Revision(BinaryPrimitives.ReadInt64LittleEndian(row[32..])))
         {
-            Error = (ApplyError)row[40],
-            Trace = hasLimit ? [] : row[FixedBytes..].ToArray(),
-            Exceeded = hasLimit ? ExceededLimit.Read(row[FixedBytes..]) : null,
+            Error = (ApplyError)row[ErrorOffset],
+            Trace = isOverLimit ? [] : row[FixedBytes..].ToArray(),
+            Exceeded = isOverLimit ? ExceededLimit.Read(row[FixedBytes..]) : null,
         };
         Require(write.Trace.Length <= WriteTrace.BytesMax, "has traces of at most 256 bytes");
-        Require(!hasLimit || write.Exceeded is not null, "has the limit that a write exceeded");
+        Require(!isOverLimit || write.Exceeded is not null, "has the limit that a write exceeded");
         Require(_bySlot.IsEmpty || _bySlot[^1].Slot < write.Slot, "has its slots in ascending order");
         Require(_bySlot.Count < SlotsMax, "has at most 32,768 slots");
         return new WriteSlots(_bySlot.Add(write), evictedUpTo: 0);
