@@ -91,7 +91,7 @@ internal sealed class HttpFault(
         };
 
     public QuorateException ToException(Endpoint asked) =>
-        new(reason, asked.Annotate(reason, Message), InnerException)
+        new(reason, asked.AddWithheldCredentialsHint(reason, Message), InnerException)
         {
             Endpoint = RedirectTarget ?? asked.Name,
             Details = details,

@@ -57,8 +57,9 @@ internal sealed record CallFault(QuorateErrorReason Reason, bool IsNotDone, bool
     public QuorateException ToException(Endpoint asked) => ToException(asked, Reason, Reason switch
     {
         QuorateErrorReason.Unreachable => $"cannot reach {asked.Name}: {Message}",
+        // gRPC gives no message when the deadline expires at the client.
         QuorateErrorReason.Timeout when Message.Length == 0 => $"timed out waiting for a response from {asked.Name}",
-        _ => asked.Annotate(Reason, Message),
+        _ => asked.AddWithheldCredentialsHint(Reason, Message),
     });
 
     /// <summary>The exception for a write that may have been applied.</summary>
@@ -99,6 +100,7 @@ internal sealed record CallFault(QuorateErrorReason Reason, bool IsNotDone, bool
     /// <summary>Describes a network error. If no connection was made, the text names the step that failed.</summary>
     public static string Describe(Exception error) => Find<DialException>(error) switch
     {
+        // IsRefused also covers a missing Unix socket file, which keeps its own message.
         { IsRefused: true, InnerException: SocketException { SocketErrorCode: SocketError.ConnectionRefused } } =>
             "connection refused",
         { } dial => dial.Message,
@@ -193,6 +195,7 @@ internal sealed record CallFault(QuorateErrorReason Reason, bool IsNotDone, bool
         // Search only after the last quotation mark, because a quoted prefix or user name could contain this too.
         _ when text.AsSpan(text.LastIndexOf('"') + 1).Contains("max-requests-per-second", StringComparison.Ordinal) =>
             ErrorTable.Find("limit_exceeded", "max_requests_per_second"),
+        // This row stands for max_keys too, because the client treats both prefix limits alike.
         _ when text.StartsWith(LimitPrefix + "prefix ", StringComparison.Ordinal) =>
             ErrorTable.Find("limit_exceeded", "max_bytes"),
         _ => ErrorTable.Find("limit_exceeded"),
@@ -204,6 +207,7 @@ internal sealed record CallFault(QuorateErrorReason Reason, bool IsNotDone, bool
     {
         StatusCode.InvalidArgument or StatusCode.OutOfRange => Rejected(QuorateErrorReason.InvalidArgument, cause),
         StatusCode.PermissionDenied => Rejected(QuorateErrorReason.PermissionDenied, cause),
+        // The application's credentials callback threw, and may succeed the next time.
         _ when IsCallbackFailure(cause) => Transient(QuorateErrorReason.Unauthenticated, cause),
         StatusCode.Unauthenticated => Rejected(QuorateErrorReason.Unauthenticated, cause),
         StatusCode.Unimplemented => Rejected(QuorateErrorReason.Unsupported, cause),
@@ -219,8 +223,10 @@ internal sealed record CallFault(QuorateErrorReason Reason, bool IsNotDone, bool
             Rejected(QuorateErrorReason.Refused, cause),
         StatusCode.DeadlineExceeded => new(QuorateErrorReason.Timeout, IsNotDone: false, IsTransient: false, cause),
         _ when WasNeverSent(cause) => Transient(QuorateErrorReason.Unreachable, cause),
+        // etcd reports its timeouts as Unavailable, so the write may have been proposed.
         StatusCode.Unavailable when IsFromServer(cause) =>
             new(QuorateErrorReason.Timeout, IsNotDone: false, IsTransient: true, cause),
+        // Cancelled means that the call was cut short, so it is treated as a broken connection below.
         not StatusCode.Cancelled when IsFromServer(cause) =>
             new(QuorateErrorReason.Internal, IsNotDone: false, IsTransient: false, cause),
 

@@ -77,7 +77,7 @@ internal sealed class Caller(EndpointPool endpoints, LeaderFinder leader, Quorat
         Func<Endpoint, TWhat, CallOptions, Task<T>> attempt, TWhat what, bool isIdempotent, bool logsIn,
         ObservedCall? observed, CancellationToken cancellationToken)
     {
-        endpoints.Monitor.ThrowIfRejecting();
+        endpoints.Monitor.ThrowIfFailingFast();
         var write = what as PendingWrite;
         var startedAt = write?.StartedAt ?? Stopwatch.GetTimestamp();
         var endpoint = endpoints.Current;

@@ -37,7 +37,7 @@ internal sealed class ConnectionMonitor(EndpointPool endpoints, QuorateClientOpt
         }
     }
 
-    public void ThrowIfRejecting()
+    public void ThrowIfFailingFast()
     {
         if (options.FailFast && _current.Error is { } error)
         {
@@ -87,6 +87,7 @@ internal sealed class ConnectionMonitor(EndpointPool endpoints, QuorateClientOpt
     // an outage only if they all fail.
     private async Task<QuorateException?> FindClusterOutageAsync()
     {
+        // During an outage the current endpoint has already failed, so do not wait for it before trying the others.
         if (State != QuorateConnectionState.Disconnected)
         {
             var currentError = await FindOutageAsync(endpoints.Current).ConfigureAwait(false);

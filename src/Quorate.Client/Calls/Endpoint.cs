@@ -163,7 +163,7 @@ internal sealed class Endpoint : IDisposable
     /// <summary>
     /// Adds a hint to an authentication error if the client sent no credentials because the endpoint lacks TLS.
     /// </summary>
-    public string Annotate(QuorateErrorReason reason, string message) =>
+    public string AddWithheldCredentialsHint(QuorateErrorReason reason, string message) =>
         WithholdsCredentials && reason == QuorateErrorReason.Unauthenticated
             ? $"{message} (credentials are not sent to {Name}, because it does not use TLS)"
             : message;

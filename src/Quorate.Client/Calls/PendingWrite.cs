@@ -71,6 +71,7 @@ internal abstract class PendingWrite(WriteIds ids, long startedAt) : IDisposable
 
     private static bool IsFinalRejection(CallFault fault, Endpoint endpoint) => fault switch
     {
+        // A retry of the request for write id support may succeed, so do not fall back to a write without an id.
         { IsTransient: true } or { Reason: QuorateErrorReason.Timeout } => false,
 
         // A client that has credentials may succeed after it logs in again.

@@ -60,7 +60,8 @@ internal sealed class RetryPolicy(
         var next = isFinalRejection ? failed : endpoints.FailOverFrom(failed);
         TrackUnconfirmed(fault, failed);
 
-        // If an attempt may have been applied, only a write id keeps a retry from applying it twice.
+        // If an attempt may have been applied, only a write id keeps a retry from applying it twice. A disposed client
+        // cannot resend either, and must report the unknown outcome.
         var cannotResend = IsInDoubt && (!hasWriteId || endpoints.Closed.IsCancellationRequested);
         if (!fault.IsTransient || cannotResend)
         {
@@ -82,7 +83,8 @@ internal sealed class RetryPolicy(
         var isLookupTooSlow =
             fault.IsLookupPending && _failures >= endpoints.Count && Left <= options.Dialer.LookupWait + _pause;
 
-        // A credentials callback that keeps failing is more likely misconfigured than briefly unavailable.
+        // Unauthenticated is transient only if the credentials callback threw. One that keeps failing is probably
+        // misconfigured, but a write in doubt keeps retrying to learn its outcome.
         var isCallbackBroken =
             fault.Reason == QuorateErrorReason.Unauthenticated && !IsInDoubt && Elapsed >= CallbackRetryMax;
         if (isLookupTooSlow || isCallbackBroken)

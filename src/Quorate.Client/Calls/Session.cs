@@ -85,6 +85,7 @@ internal sealed class Session(ClientCredentials credentials, QuorateClientOption
         Task<Login>? pending;
         lock (_gate)
         {
+            // Another call may have finished logging in since GetAsync checked.
             if (_current is { } login)
             {
                 return login;
@@ -164,8 +165,8 @@ internal sealed class Session(ClientCredentials credentials, QuorateClientOption
         catch (RpcException cause) when (CallFault.Of(cause) is { IsByQuorate: true, IsTransient: true } fault
             && fault.Reason is QuorateErrorReason.NoLeader or QuorateErrorReason.Refused)
         {
-            // Fall back to sending the password with each call. No token can be issued without a leader, but status
-            // requests, stale reads and snapshots must still work during such an outage.
+            // Fall back to sending the password with each call. No token can be issued without a leader, or by a
+            // learner (Refused), but status requests, stale reads and snapshots must still work.
             login = _basic!;
             return login;
         }

@@ -73,6 +73,7 @@ internal sealed class StallDetector(
                 return;
             }
 
+            // A member that is only slow responds to this request, which counts as a read and ends the loop.
             if (ticks == TicksBeforeProbe)
             {
                 _ = endpoints.Supervisor.ObserveAsync(TaskName, RequestStatusAsync());

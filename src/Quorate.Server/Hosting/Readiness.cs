@@ -42,7 +42,7 @@ internal static class Readiness
 
         async Task WaitUntilReadyAsync()
         {
-            while (!await member.SeesAsync(IsPublished, WaitMax, stopping) || !await CanReadAsync())
+            while (!await member.TryWaitForAsync(IsPublished, WaitMax, stopping) || !await CanReadAsync())
             {
                 await Task.Delay(RetryPause, time, stopping);
             }

@@ -78,11 +78,13 @@ internal sealed class Attempts(IHostedMember member, TimeProvider time, Cancella
     /// <summary>Waits until a leader is known, up to the caller's wait time.</summary>
     public async ValueTask WaitForLeaderAsync(CallOptions options)
     {
+        // No election is needed if a leader is known. A sole voter with a full disk also responds without one.
         if (options.Wait <= TimeSpan.Zero || member.NeedsNoElection())
         {
             return;
         }
 
+        // Wait limits only the time spent on finding a leader and retrying. The deadline limits the whole call.
         var wait = options.Wait - options.Deadline.Elapsed;
         if (wait > TimeSpan.Zero && !stopping.IsCancellationRequested)
         {

@@ -75,6 +75,7 @@ internal static class Failures
     public static Failure? Of(in ProposeOutcome outcome) => outcome.Kind switch
     {
         OutcomeKind.Done => Of(outcome.Result),
+        // Without a reason, the entry was accepted but a new leader replaced it.
         OutcomeKind.NotDone => outcome.Refused is { } reason ? Of(reason) : WriteReplaced,
         _ => WriteTimeout,
     };
@@ -176,6 +177,7 @@ internal static class Failures
     public static Failure? Of(in ChangeOutcome outcome) => outcome.Kind switch
     {
         OutcomeKind.Done => null,
+        // Without a reason, the entry was accepted but a new leader replaced it.
         OutcomeKind.NotDone => outcome.Refused is { } why ? Of(why, outcome.Words) : ChangeReplaced,
         _ => ChangeTimeout,
     };
@@ -194,6 +196,7 @@ internal static class Failures
         TransferRefusal.UnderWay => WithReason(
             why, FailureCode.Conflict,
             "the leadership transfer did not complete in time and may still be in progress; try again"),
+        // NotDurable: the term and vote of the earlier election are not on disk yet.
         _ => WithReason(
             why, FailureCode.Conflict, "an earlier election is still in progress on this member; try again"),
     };

@@ -25,6 +25,7 @@ internal sealed class Outages(IHostedMember member, MemberOptions settings, Func
             return rejection with { Message = DescribeFullDisk(status) };
         }
 
+        // A member that is short of memory or disk space raises the same alarm as the quota, but the remedy differs.
         if (rejection.Code == FailureCode.QuotaExceeded && status.Memory?.ShortMember is { } id)
         {
             return rejection with
@@ -35,7 +36,7 @@ internal sealed class Outages(IHostedMember member, MemberOptions settings, Func
             };
         }
 
-        if (rejection.Code == FailureCode.QuotaExceeded && FindFullDisk(status) is { } name)
+        if (rejection.Code == FailureCode.QuotaExceeded && FindMemberShortOfDisk(status) is { } name)
         {
             return rejection with
             {
@@ -45,6 +46,7 @@ internal sealed class Outages(IHostedMember member, MemberOptions settings, Func
             };
         }
 
+        // A full disk is the likely cause. Keep the original message, because the request may have taken effect.
         if (rejection.Code == FailureCode.Timeout && status.NoSpace)
         {
             return rejection with { Message = $"{rejection.Message}: {DescribeFullDisk(status)}" };
@@ -94,6 +96,7 @@ internal sealed class Outages(IHostedMember member, MemberOptions settings, Func
             "quorum_stalled",
             "new entries cannot be replicated to a quorum: "
             + string.Join("; ", status.Stalls.Members.Select(one => Describe(status, one)))),
+        // A follower that has a leader skips this: the leader may reach voters that the follower cannot.
         _ when status.Raft.Leader == NodeId.None || status.Raft.Leader == status.Raft.Self => FindQuorumLoss(status),
         _ when member.DiskStall == DiskStall.Lasting => new Outage(
             ServingGate.DiskStalled.Reason,
@@ -112,7 +115,7 @@ internal sealed class Outages(IHostedMember member, MemberOptions settings, Func
 
     // Names a member that has raised a self-clearing NOSPACE alarm, preferably this one. Returns null if there is none,
     // even if this member's disk is low: the quota is then the cause.
-    private static string? FindFullDisk(MemberStatus status) =>
+    private static string? FindMemberShortOfDisk(MemberStatus status) =>
         status.ShortMembers is [] ? null
         : status.ShortMembers.Contains(status.Raft.Self) ? status.Name
         : LeaderInfo.NameOf(status, status.ShortMembers[0]);

@@ -162,6 +162,7 @@ internal sealed class RequestMonitor(
 
     private static string Describe(string verb, in KeySpan keys) => keys.RangeEnd.Span switch
     {
+        // As in etcd, an empty range end means a single key, and a zero byte means no upper bound.
         [] => keys.Key.IsEmpty ? verb : $"{verb} of {Quote(keys.Key)}",
         [0] => $"{verb} from {Quote(keys.Key)} to the end",
         _ => $"{verb} from {Quote(keys.Key)} to {Quote(keys.RangeEnd)}",

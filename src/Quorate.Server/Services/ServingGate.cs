@@ -30,6 +30,7 @@ internal static class ServingGate
 
     /// <summary>Returns an error if a write or a linearizable read would wait in vain at this member.</summary>
     public static Failure? CheckStall(this IHostedMember member) =>
+        // A member whose data files were deleted accepts no more writes. Outages.Explain adds that cause to NoLeader.
         member.HasLostFiles ? Failures.Of(RefusalReason.NoLeader)
         : member.DiskStall == DiskStall.Lasting ? DiskStalled
         : member.IsCutOff ? LinkStalled
@@ -52,6 +53,7 @@ internal static class ServingGate
         {
             NodeState.Removed => Failures.Of(RefusalReason.Removed),
             NodeState.Unconfigured => Failures.Of(RefusalReason.Unconfigured),
+            // It has lost acknowledged writes or has an identity conflict. Outages.Explain adds that cause.
             _ when hasLeft => Failures.Of(RefusalReason.NoLeader),
             _ => CatchUpFailures.Of(catchUp),
         };
@@ -71,7 +73,8 @@ internal static class ServingGate
             var limit = WaitLimitOf(member, options);
             if (limit > TimeSpan.Zero)
             {
-                await member.SeesAsync(_ => member.CatchUp == CatchUp.Done || member.HasLeft, limit, either.Token);
+                await member.TryWaitForAsync(
+                    _ => member.CatchUp == CatchUp.Done || member.HasLeft, limit, either.Token);
             }
 
             return member.CheckServing();

@@ -68,6 +68,7 @@ internal sealed partial class TlsHandshake(EndpointAddress address, TlsSettings 
                 or "unrecognized name" => "the server rejected the TLS handshake",
             "handshake failure" =>
                 "the server rejected the TLS handshake; it may require a client certificate or other cipher suites",
+            // Any other alert, or a close without one, is taken to be about the client certificate.
             _ when own is null => "the server requires a client certificate",
             _ => $"the server rejected the client certificate \"{own.Subject}\""
                 + (DescribeInvalidDates(own) is { } dates ? $", which {dates}"
@@ -120,6 +121,7 @@ internal sealed partial class TlsHandshake(EndpointAddress address, TlsSettings 
         }
 
         var server = new PresentedCertificate(certificate, chain.ChainPolicy.ExtraStore);
+        // Without configured authorities, null selects the system's trusted roots.
         var verifier = new ChainVerifier(
             _authorities.Count > 0 ? _authorities : null, [CertificateRules.ServerAuth], DateTimeOffset.UtcNow);
         if (verifier.Verify(server) is { } error)
@@ -132,6 +134,7 @@ internal sealed partial class TlsHandshake(EndpointAddress address, TlsSettings 
             return null;
         }
 
+        // Host names are matched only against the subject alternative names (SANs).
         return server.HasSans
             ? $"the server's certificate is valid for {server.Hosts}, not for {_host}"
             : $"the server's certificate is not valid for {_host}: {server.SansText}";

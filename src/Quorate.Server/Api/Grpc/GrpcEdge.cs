@@ -171,7 +171,7 @@ internal sealed class GrpcEdge(
         var (caller, denial) = await call.Scope.AdmitAsync(
             services, credentials, call.Bytes, context.Deadline, context.CancellationToken);
         GrpcCallers.SetCaller(context, caller);
-        if (operation.Effect == OperationEffect.Mixed && services.Limits.HasRate(caller))
+        if (operation.Effect == OperationEffect.Mixed && services.Limits.HasRateLimit(caller))
         {
             denial ??= await CallScope.AdmitTransactionAsync(
                 services.Limits, operation, caller, KvRequests.CommandOf(call.Request), call.Bytes,

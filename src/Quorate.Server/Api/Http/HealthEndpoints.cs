@@ -65,24 +65,24 @@ internal sealed class HealthEndpoints(HealthCalls health, Responder responder, S
 
     private async Task SendHealthAsync(HttpContext http, HealthQuery query)
     {
-        var illness = await health.FindIllnessAsync(
+        var problem = await health.FindHealthProblemAsync(
             query.Serializable, isUnhealthyAlarm: kind => !query.Excludes(AlarmsEndpoint.NameOf(kind)));
-        metrics.Checked(ServerMetrics.Health, isGood: illness is null);
-        http.Response.StatusCode = illness is null
+        metrics.Checked(ServerMetrics.Health, isGood: problem is null);
+        http.Response.StatusCode = problem is null
             ? StatusCodes.Status200OK
             : StatusCodes.Status503ServiceUnavailable;
-        var body = new HealthBody(illness is null ? "true" : "false", ReasonOf(illness));
+        var body = new HealthBody(problem is null ? "true" : "false", ReasonOf(problem));
         await responder.SendJsonAsync(http, body, AdminJson.Default.HealthBody);
     }
 
-    private static string ReasonOf(Illness? illness) => illness switch
+    private static string ReasonOf(HealthProblem? problem) => problem switch
     {
         null => "",
-        { Kind: IllnessKind.NoSpace } => "ALARM NOSPACE",
-        { Kind: IllnessKind.Corrupt } => "ALARM CORRUPT",
-        { Kind: IllnessKind.NoLeader } => "RAFT NO LEADER",
-        { Kind: IllnessKind.TaskFailed } => illness.Words,
-        _ => $"RANGE ERROR:{illness.Words}",
+        { Kind: HealthProblemKind.NoSpace } => "ALARM NOSPACE",
+        { Kind: HealthProblemKind.Corrupt } => "ALARM CORRUPT",
+        { Kind: HealthProblemKind.NoLeader } => "RAFT NO LEADER",
+        { Kind: HealthProblemKind.TaskFailed } => problem.Details,
+        _ => $"RANGE ERROR:{problem.Details}",
     };
 
     private async Task CheckAsync(

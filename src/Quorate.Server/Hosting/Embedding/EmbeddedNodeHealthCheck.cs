@@ -26,15 +26,16 @@ internal sealed class EmbeddedNodeHealthCheck(EmbeddedNode node) : IHealthCheck
             return HealthCheckResult.Unhealthy("the embedded node was removed from its cluster");
         }
 
-        var illness = await server.Services.Health.FindIllnessAsync(localOnly: false, static _ => true)
+        var problem = await server.Services.Health.FindHealthProblemAsync(localOnly: false, static _ => true)
             .AsTask().WaitAsync(cancellationToken);
-        return illness?.Kind switch
+        return problem?.Kind switch
         {
             null => HealthCheckResult.Healthy(),
-            IllnessKind.Corrupt => HealthCheckResult.Unhealthy("the CORRUPT alarm is active"),
-            IllnessKind.NoSpace => HealthCheckResult.Degraded("the NOSPACE alarm is active, so puts are rejected"),
-            IllnessKind.NoLeader => HealthCheckResult.Degraded("the embedded node has no leader"),
-            _ => HealthCheckResult.Degraded(illness.Words),
+            HealthProblemKind.Corrupt => HealthCheckResult.Unhealthy("the CORRUPT alarm is active"),
+            HealthProblemKind.NoSpace =>
+                HealthCheckResult.Degraded("the NOSPACE alarm is active, so puts are rejected"),
+            HealthProblemKind.NoLeader => HealthCheckResult.Degraded("the embedded node has no leader"),
+            _ => HealthCheckResult.Degraded(problem.Details),
         };
     }
 }

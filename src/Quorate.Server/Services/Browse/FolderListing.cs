@@ -59,6 +59,7 @@ internal sealed class FolderListing : IRangeSink
             return false;
         }
 
+        // A flat listing shows the keys of subfolders too, and each key with its stamp (time and author).
         var slash = kv.Key[_query.Prefix.Length..].IndexOf((byte)'/');
         if (slash >= 0 && !_query.IsFlat)
         {

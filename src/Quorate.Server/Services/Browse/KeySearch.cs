@@ -47,6 +47,7 @@ internal sealed record KeySearch(string Text, bool InValues = false, bool WithDe
 
                 if (isMatch)
                 {
+                    // Summarizing a match reads its value, so that counts toward the limit too.
                     bytes += latest.ValueLength;
                     found.Add(KeySummary.Of(latest.Show(values), latest.IsDelete));
                 }
@@ -56,6 +57,7 @@ internal sealed record KeySearch(string Text, bool InValues = false, bool WithDe
             visits++;
             if (visits % VisitsPerYield == 0)
             {
+                // Give up the CPU briefly, so that a long search does not delay lease renewals.
                 ReadPacing.Yield();
             }
         }

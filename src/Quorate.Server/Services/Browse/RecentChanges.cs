@@ -42,6 +42,8 @@ internal static class RecentChanges
         var reader = ChangeReader.OfRanges(view, scope, from, IndexEntriesMax);
         if (reader is null)
         {
+            // Collect reads the oldest first and stops at RecordsMax. This start lets it reach the newest change if
+            // revisions average at most two changes.
             from = Math.Max(from, now - (RecordsMax / 2));
             reader = OfLog(view, from);
         }

@@ -65,7 +65,8 @@ internal sealed class ClusterCalls(
             return null;
         }
 
-        var canProceed = HasLeaderOrIsOutside(member.Status) || await member.SeesAsync(HasLeaderOrIsOutside, options);
+        var canProceed = HasLeaderOrIsOutside(member.Status)
+            || await member.TryWaitForAsync(HasLeaderOrIsOutside, options);
         if (!canProceed)
         {
             return Failures.Of(
@@ -123,11 +124,13 @@ internal sealed class ClusterCalls(
             return found;
         }
 
+        // Only a node outside any cluster knows no members.
         if (status.Members.Count == 0)
         {
             return Failures.Of(RefusalReason.Unconfigured);
         }
 
+        // An announced member is registered but has not started yet, so it may have no name.
         var names = status.Members.Select(info =>
             info.Name.Length > 0 ? $"\"{info.Name}\"" : $"{info.Id.Value:x16} (announced)");
         return new Failure(
@@ -158,6 +161,7 @@ internal sealed class ClusterCalls(
 
         // An unconfigured node is adding itself.
         var bootstrap = await member.BecomeClusterOfOneAsync(add.Name, add.PeerUrls);
+        // The new cluster can accept requests only once this node has elected itself.
         if (bootstrap.Kind == OutcomeKind.Done)
         {
             await member.TryWaitForLeaderAsync(options.Deadline.Left, options.CallerGone);
@@ -206,6 +210,7 @@ internal sealed class ClusterCalls(
             return rejected;
         }
 
+        // A join needs less access than a member update, so it must not move a member from TLS to plaintext.
         if (known is not null && MemberRules.DropsTls(known.PeerUrls, [peerUrl]))
         {
             return new Failure(
@@ -231,12 +236,14 @@ internal sealed class ClusterCalls(
         }
 
         var status = member.Status;
+        // Checked here so that the error says how the target can become a voter.
         if (status.Find(target) is { } info && !status.Raft.Config.IsVoter(target))
         {
             return Failures.OfNonVoter(info);
         }
 
         var why = await member.TransferLeadershipAsync(target, options.Deadline.Left);
+        // If the target is already the leader, the caller has what it asked for.
         if (why is { } reason and not TransferRefusal.LeadsAlready)
         {
             return Failures.Of(reason);
@@ -324,7 +331,7 @@ internal sealed class ClusterCalls(
             return rejected;
         }
 
-        await member.SeesAsync(status => FindChanged(status, outcome.Member, urls) is not null, options);
+        await member.TryWaitForAsync(status => FindChanged(status, outcome.Member, urls) is not null, options);
         return FindChanged(member.Status, outcome.Member, urls);
     }
 

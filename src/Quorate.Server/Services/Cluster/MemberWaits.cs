@@ -11,12 +11,12 @@ namespace Quorate.Server.Services;
 internal static class MemberWaits
 {
     /// <summary>Waits until the status meets a condition. Returns false at the call's deadline.</summary>
-    public static Task<bool> SeesAsync(
+    public static Task<bool> TryWaitForAsync(
         this IHostedMember member, Func<MemberStatus, bool> holds, CallOptions options) =>
-        member.SeesAsync(holds, options.Deadline.Left, options.CallerGone);
+        member.TryWaitForAsync(holds, options.Deadline.Left, options.CallerGone);
 
     /// <summary>Waits until the status meets a condition. Returns false on timeout.</summary>
-    public static async Task<bool> SeesAsync(
+    public static async Task<bool> TryWaitForAsync(
         this IHostedMember member, Func<MemberStatus, bool> holds, TimeSpan timeout, CancellationToken callerGone)
     {
         try

@@ -47,7 +47,7 @@ internal sealed class ReconfigCalls(
             return unsafeGrowth;
         }
 
-        // The number of learners is limited.
+        // The number of learners is limited. ListAsync catches up first, so that a recently added learner is counted.
         if (isLearner)
         {
             var listed = await ListAsync(options);
@@ -96,7 +96,8 @@ internal sealed class ReconfigCalls(
 
         // A removed voter stays listed until the joint configuration ends, so wait until it is gone. Do not wait if
         // this member removed itself, because it may never receive the final configuration.
-        await member.SeesAsync(status => status.Raft.Self == id || status.Find(id) is null, options);
+        await member.TryWaitForAsync(status => status.Raft.Self == id || status.Find(id) is null, options);
+        // The status still lists the removed member if the wait was skipped or timed out.
         var now = member.Status;
         return now with { Members = [.. now.Members.Where(other => other.Id != id)] };
     }
@@ -130,13 +131,14 @@ internal sealed class ReconfigCalls(
             return rejected;
         }
 
-        await member.SeesAsync(status => status.Raft.Config.IsVoter(id) && !status.Raft.IsChanging, options);
+        await member.TryWaitForAsync(status => status.Raft.Config.IsVoter(id) && !status.Raft.IsChanging, options);
         return member.Status;
     }
 
     /// <summary>Transfers leadership to a voter, and waits until it is the leader.</summary>
     public async ValueTask<Outcome<MemberStatus>> MoveLeaderAsync(NodeId target, CallOptions options)
     {
+        // As in etcd, only the leader accepts this call.
         if (!cluster.IsLeader)
         {
             return Failures.Of(TransferRefusal.NotLeader);
@@ -154,7 +156,7 @@ internal sealed class ReconfigCalls(
             return outcome;
         }
 
-        var isTargetLeader = await member.SeesAsync(status => status.Raft.Leader == target, options);
+        var isTargetLeader = await member.TryWaitForAsync(status => status.Raft.Leader == target, options);
         return isTargetLeader ? outcome : Failures.Of(TransferRefusal.UnderWay);
     }
 

@@ -85,7 +85,7 @@ internal sealed class EditCalls(KvCalls kv, HistoryCalls history)
             }
 
             // A concurrent retry of this edit was applied first, under the same request id. The next iteration finds
-            // its stored result.
+            // its stored result, so it runs even after the last attempt.
             if (error.Result?.Error == ApplyError.RequestIdReused && attempt <= AttemptsMax)
             {
                 continue;
@@ -94,6 +94,7 @@ internal sealed class EditCalls(KvCalls kv, HistoryCalls history)
             // If the next plan is the same, the conflict was irrelevant, and EditAttempts narrows what the commit
             // checks.
             attempts.Conflict = error.Result?.Conflict;
+            // A new plan can succeed if a lease ended, a key changed or history was compacted since this one.
             var isPlanOutdated = error.Code == FailureCode.LeaseNotFound
                 || error.Result?.Error is ApplyError.Conflict or ApplyError.BaseCompacted;
             if (!isPlanOutdated)

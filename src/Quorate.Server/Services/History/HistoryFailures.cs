@@ -63,10 +63,12 @@ internal static class HistoryFailures
         KeyEdit.Copy { Overlaps: true } copy => Failure.Invalid(copy.IsPrefix
             ? "the source and the destination overlap: neither prefix may begin with the other"
             : "the source and the destination are the same key"),
+        // Pruning deletes the keys under the destination that the source lacks.
         KeyEdit.Copy { Prunes: true } and not KeyEdit.Copy { IsPrefix: true, Overwrites: true } =>
             Failure.Invalid("prune needs prefix and overwrite"),
 
-        // The ranges that an edit reads are the scope of its rules. Without any, the scope is the whole store.
+        // A copy reads two ranges, which are validated above. The rules (keys to exclude or select) must lie in the
+        // ranges that the edit reads; without any, in the whole store.
         _ => (edit.Reads is [var keys] ? Validate(keys) : null)
             ?? Validate(edit.Rules, edit.Reads is [] ? [KeyEdit.AllKeys] : edit.Reads),
     };
@@ -96,6 +98,7 @@ internal static class HistoryFailures
             $"{Quote(warning.Key)} gets the lease of its source, which then only users who may write it can renew"),
         EditWarningKind.SharedTime => (
             "ambiguous_time", $"several revisions have that time; revision {warning.Revision} is the last of them"),
+        // The remaining kind is WrongClock.
         _ => (
             "ambiguous_time",
             $"the cluster's clock was set back, so check that revision {warning.Revision} is the one that you mean"),

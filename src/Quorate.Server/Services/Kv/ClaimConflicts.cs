@@ -26,6 +26,7 @@ internal sealed class ClaimConflicts(Authorizer auth, Attempts attempts, WritePi
             }
             else if (result.Error == ApplyError.Reserved)
             {
+                // Reservations are short-lived, so this is the only conflict that is worth waiting out.
                 var haveClaimsChanged = await WaitForChangeAsync(claims, options);
                 if (!haveClaimsChanged)
                 {
@@ -37,8 +38,8 @@ internal sealed class ClaimConflicts(Authorizer auth, Attempts attempts, WritePi
                 return outcome;
             }
 
-            // Every error except Reserved is stored under the request id, so a retry with that id would get the same
-            // error. Those commands are safe to repeat without one.
+            // Unlike Reserved, Pinned and TooManyClaims are stored under the request id, so a retry with that id would
+            // get the same error. Only compactions, purges and claims get them, and are safe to repeat without an id.
             if (result.Error != ApplyError.Reserved)
             {
                 options = options with { RequestId = default };
@@ -78,6 +79,7 @@ internal sealed class ClaimConflicts(Authorizer auth, Attempts attempts, WritePi
     private async ValueTask<long?> FindCompactRevisionAsync(Command command, CallOptions options)
     {
         await reads.Values.Scheduler.SwitchToAsync(WorkKind.Read);
+        // Only an administrator may override pins. A purge always does so.
         if (!reads.Open(Privilege.Root, options.Caller).TryGet(out var opened, out _))
         {
             return null;

@@ -70,7 +70,7 @@ internal sealed class KvCalls(
 
     /// <summary>Waits until this member has reclaimed the space of compacted history.</summary>
     public Task WaitForSpaceAsync(CancellationToken callerGone) => attempts.UnlessStoppedAsync(
-        either => member.SeesAsync(static status => !status.IsReclaiming, Unlimited, either), callerGone);
+        either => member.TryWaitForAsync(static status => !status.IsReclaiming, Unlimited, either), callerGone);
 
     /// <summary>A view of the keys that the caller may read, as fresh as requested. Dispose it.</summary>
     /// <param name="needed">Must cover everything that the caller learns from the view.</param>

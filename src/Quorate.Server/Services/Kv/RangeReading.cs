@@ -73,6 +73,7 @@ internal sealed class RangeReading
     /// <summary>Reads until the sink is full. Returns null, or why the next key could not be read.</summary>
     public async ValueTask<Failure?> ReadNextAsync(IRangeSink sink)
     {
+        // Each piece of an expensive read runs on a read thread, so that it does not block the thread pool.
         if (_options.IsExpensive)
         {
             await _pipeline.Values.Scheduler.SwitchToAsync(WorkKind.Read);
@@ -183,6 +184,7 @@ internal sealed class RangeReading
                 context.Options.CallerGone.ThrowIfCancellationRequested();
                 var needsCount = query.CountOnly || !query.NoCount;
                 var counted = needsCount ? view.Range(query with { CountOnly = true }) : null;
+                // Without a count, the first piece reports a compacted or future revision instead.
                 if (counted is not null && Failures.Of(counted, query.Revision, view.OldestFor(query)) is { } error)
                 {
                     return new(error);

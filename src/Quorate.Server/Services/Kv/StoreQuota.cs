@@ -67,6 +67,7 @@ internal sealed class StoreQuota(IHostedMember member, TenantSpace tenants, long
     {
         reserved = default;
         var requestCost = StoreCost.Of(command);
+        // A command that needs no space, such as a delete, must work even when the store is full.
         if (requestCost == 0)
         {
             return new(WriteFit.Fits);

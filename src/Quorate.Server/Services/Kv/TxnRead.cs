@@ -5,6 +5,9 @@ namespace Quorate.Server.Services;
 /// <summary>Runs a transaction that only reads, without a log entry.</summary>
 internal readonly struct TxnRead(TxnCommand txn) : IRead<ApplyResult>
 {
+    // The copied values and the serialized response exist at the same time.
+    private const int Copies = 2;
+
     /// <inheritdoc/>
     public Privilege Needed => Privilege.Run(txn);
 
@@ -34,17 +37,16 @@ internal readonly struct TxnRead(TxnCommand txn) : IRead<ApplyResult>
             // Measure the response, to know how much memory to reserve. Measuring needs the values themselves, which
             // may be on disk, only if a range is sorted by value.
             var measured = await values.RunAsync(
-                isCold, (pending, memory), static Outcome<long> (of) => of.pending.Measure(of.memory.MaxBytes / 2),
+                isCold, (pending, memory), static Outcome<long> (of) => of.pending.Measure(of.memory.MaxBytes / Copies),
                 options);
             if (!measured.TryGet(out var bytes, out var unreadable))
             {
                 return wasApplied ? Failures.ResultUnreadable : unreadable;
             }
 
-            // Reserve twice the size, because the copied values and the serialized response exist at the same time.
             // The wait for memory has a short timeout, because it keeps a view of the store open. Without the timeout,
             // a client could prolong the wait by not reading its earlier responses.
-            if (await values.ReserveAsync(2 * bytes, options, wasApplied) is { } rejection)
+            if (await values.ReserveAsync(Copies * bytes, options, wasApplied) is { } rejection)
             {
                 return rejection;
             }

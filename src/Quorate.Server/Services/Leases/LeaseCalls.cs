@@ -87,6 +87,7 @@ internal sealed class LeaseCalls(IHostedMember member, KvCalls kv, UserLimits li
                 return new LeaseLookup(Found: null, view.Revision, []);
             }
 
+            // Any user may see the time to live, but listing the keys needs permission to read them.
             if (withKeys && Authorizer.CheckLeases(options.Caller, [id], view) is { } denial)
             {
                 return denial;

@@ -57,6 +57,7 @@ internal ref struct TenantCharges(SpaceBudget budget, ReadView view, bool isUser
 
                 break;
             case LeaseGrantCommand:
+                // A lease is under no prefix. Its cost counts as both storage and memory.
                 Charge(SpaceShares.Unlimited, StoreCost.Of(command), StoreCost.Of(command));
                 break;
         }

@@ -38,8 +38,8 @@ internal sealed class TenantSpace(UserRules users, LimitRejections rejections, L
         reserved = default;
         error = null;
         var root = view.Root;
-        var user = users.Find(options.Caller);
-        if (user is null && !root.Tables.Policies.HasLimits)
+        var userLimit = users.Find(options.Caller);
+        if (userLimit is null && !root.Tables.Policies.HasLimits)
         {
             return true;
         }
@@ -49,7 +49,7 @@ internal sealed class TenantSpace(UserRules users, LimitRejections rejections, L
         // Each prefix policy has an account, and one more account holds the keys that no limit covers.
         Span<long> bytes = stackalloc long[TenantCharges.CountersPerAccount * (budget.Policies.Prefixes.Length + 1)];
         bytes.Clear();
-        var charges = new TenantCharges(budget, view, isUserLimited: user is not null, bytes);
+        var charges = new TenantCharges(budget, view, isUserLimited: userLimit is not null, bytes);
         charges.Add(command);
         if (charges.Exceeded is not { } exceeded)
         {
@@ -79,11 +79,12 @@ internal sealed class TenantSpace(UserRules users, LimitRejections rejections, L
         }
         else if (MayWait(SpacePolicy.Admit(budget, exceeded), options))
         {
+            // A compaction may free the space, so report the demand and let the write wait.
             space.OnWaiting(exceeded);
         }
         else
         {
-            error = PolicyText.OutOfSpace(exceeded, user?.Policy);
+            error = PolicyText.OutOfSpace(exceeded, userLimit?.Policy);
         }
 
         return false;
@@ -127,6 +128,7 @@ internal sealed class TenantSpace(UserRules users, LimitRejections rejections, L
     {
         SpaceVerdict.Reject => false,
         SpaceVerdict.Wait => true,
+        // WaitBriefly: some of the history that a policy keeps may have expired, which would free space.
         _ => options.Deadline.Elapsed < BriefWait,
     };
 

@@ -32,7 +32,7 @@ internal sealed class UserLimits(
     private readonly LeaseCounts _leases = new(() => ReadLeases(reads), time);
 
     /// <summary>Whether the caller has a request rate limit. If not, <see cref="AdmitAsync"/> does nothing.</summary>
-    public bool HasRate(Caller caller) => rules.Find(caller) is { Policy.MaxRequestsPerSecond: > 0 };
+    public bool HasRateLimit(Caller caller) => rules.Find(caller) is { Policy.MaxRequestsPerSecond: > 0 };
 
     /// <summary>Counts a request against its caller's rate. Returns null, or the error.</summary>
     /// <param name="caller">The caller.</param>
@@ -78,6 +78,7 @@ internal sealed class UserLimits(
     {
         var name = UserRules.NameOf(options.Caller);
         var limit = rules.Find(options.Caller);
+        // A maximum of 0 means no limit, so this fails only for a caller that has one.
         var isReserved = _leases.TryBegin(name, limit?.Policy.MaxLeases ?? 0);
         if (!isReserved)
         {
@@ -102,6 +103,7 @@ internal sealed class UserLimits(
             var possibleLease = failureEffect == Effect.NotDone ? LeaseCounts.NotGranted : grant.Id;
             var appearsWithin = failureEffect is null ? TimeSpan.Zero : UnknownGrantWait;
             var needsSweep = _leases.End(name, possibleLease, appearsWithin);
+            // A sweep removes expired and revoked leases from the counts.
             if (needsSweep)
             {
                 reads.Values.Scheduler.Queue(WorkKind.Read, _leases.SweepAll);

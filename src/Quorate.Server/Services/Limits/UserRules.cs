@@ -55,6 +55,7 @@ internal sealed class UserRules(IHostedMember member, TimeProvider time)
             return null;
         }
 
+        // A policy can name an IP address, which applies to the clients there that have no user.
         if (caller is { User: null, Credentials.Address: { } address })
         {
             return lookup.ByAddress.GetValueOrDefault(address);

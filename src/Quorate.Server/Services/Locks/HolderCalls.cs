@@ -91,6 +91,7 @@ internal sealed class HolderCalls(
     /// </remarks>
     public async ValueTask<Outcome<Revision>> UnlockAsync(ReadOnlyMemory<byte> key, CallOptions options)
     {
+        // Reject an invalid key with the same error as a plain delete, before reading it.
         if (kv.Validate(new DeleteRangeCommand(key), options).Rejected is { } invalid)
         {
             return invalid;
@@ -110,6 +111,7 @@ internal sealed class HolderCalls(
             created = view.Range(query).Kvs is [var found] ? found.CreateRevision.Value : 0;
         }
 
+        // A client that has given up may have locked again since, and the read above may have found that new key.
         options.CallerGone.ThrowIfCancellationRequested();
         var released = await kv.WriteAsync(LockTicket.Release(key, created), options);
         if (!released.TryGet(out var result, out error))
@@ -250,6 +252,7 @@ internal sealed class HolderCalls(
             var at = view.Revision;
             using (view)
             {
+                // The caller's key was deleted, usually because its lease expired. The message is etcd's.
                 if (ticket.IsLostIn(view))
                 {
                     return new Failure(FailureCode.NotHeld, "mutex: session is expired");

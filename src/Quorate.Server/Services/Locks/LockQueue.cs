@@ -32,6 +32,7 @@ internal sealed class LockQueue(
         byte[] key = [.. LockTicket.QueueOf(name).Key.Span, .. suffix];
         while (true)
         {
+            // This transaction puts the key if it is missing, and otherwise reads it.
             var enqueued = await kv.WriteAsync(LockTicket.Enqueue(key, value ?? default, lease), options);
             if (!enqueued.TryGet(out var result, out var error))
             {

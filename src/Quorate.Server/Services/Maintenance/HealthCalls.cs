@@ -16,21 +16,22 @@ internal sealed class HealthCalls(IHostedMember member, Outages outages, Supervi
     /// <summary>The progress of the log replay after startup; null once it is complete.</summary>
     public string? Replay => member.ReplayPercent is { } percent ? $"replaying the log ({percent}%)" : null;
 
-    /// <summary>Returns why this member cannot serve requests that need a quorum, or null if it can.</summary>
-    /// <param name="localOnly">Skips the read that needs a quorum.</param>
+    /// <summary>Returns this member's first health problem, or null if it is healthy.</summary>
+    /// <param name="localOnly">Checks only for corruption and lack of space, which needs no quorum.</param>
     /// <param name="isUnhealthyAlarm">Whether a kind of alarm makes the member unhealthy.</param>
-    public async ValueTask<Illness?> FindIllnessAsync(bool localOnly, Func<AlarmKind, bool> isUnhealthyAlarm)
+    public async ValueTask<HealthProblem?> FindHealthProblemAsync(
+        bool localOnly, Func<AlarmKind, bool> isUnhealthyAlarm)
     {
         var status = member.Status;
         if (isUnhealthyAlarm(AlarmKind.Corrupt) && status.IsCorrupt)
         {
-            return new Illness(IllnessKind.Corrupt, "");
+            return new HealthProblem(HealthProblemKind.Corrupt, "");
         }
 
         if (isUnhealthyAlarm(AlarmKind.NoSpace)
             && (status.NoSpace || status.Alarms.Any(static alarm => alarm.Kind == AlarmKind.NoSpace)))
         {
-            return new Illness(IllnessKind.NoSpace, "");
+            return new HealthProblem(HealthProblemKind.NoSpace, "");
         }
 
         if (localOnly)
@@ -40,15 +41,15 @@ internal sealed class HealthCalls(IHostedMember member, Outages outages, Supervi
 
         if (member.Status.Raft.Leader == NodeId.None)
         {
-            return new Illness(IllnessKind.NoLeader, "");
+            return new HealthProblem(HealthProblemKind.NoLeader, "");
         }
 
         if (await FindFailureAsync(HealthCheck.LinearizableRead) is { } failure)
         {
-            return new Illness(IllnessKind.ReadFails, failure);
+            return new HealthProblem(HealthProblemKind.ReadFails, failure);
         }
 
-        return supervisor.Problem is { } problem ? new Illness(IllnessKind.TaskFailed, problem) : null;
+        return supervisor.Problem is { } problem ? new HealthProblem(HealthProblemKind.TaskFailed, problem) : null;
     }
 
     /// <summary>Runs one check. Returns an error message, or null if it passes.</summary>
@@ -61,6 +62,7 @@ internal sealed class HealthCalls(IHostedMember member, Outages outages, Supervi
             case HealthCheck.SerializableRead when member.CheckServing() is { } unavailable:
                 return outages.Explain(unavailable).Message;
             case HealthCheck.SerializableRead or HealthCheck.Liveness:
+                // A member that is still starting is alive: a failed liveness probe would get it restarted.
                 return FindReadFailure(allowsStartup: check == HealthCheck.Liveness);
             case HealthCheck.LinearizableRead when member.CheckStall() is { } stalled:
                 return outages.Explain(stalled).Message;
@@ -121,11 +123,11 @@ internal enum HealthCheck
 
 /// <summary>Why a member is unhealthy.</summary>
 /// <param name="Kind">What is wrong.</param>
-/// <param name="Words">Further details; may be empty.</param>
-internal sealed record Illness(IllnessKind Kind, string Words);
+/// <param name="Details">Further details; may be empty.</param>
+internal sealed record HealthProblem(HealthProblemKind Kind, string Details);
 
 /// <summary>What is wrong with a member.</summary>
-internal enum IllnessKind
+internal enum HealthProblemKind
 {
     /// <summary>The disk is full, or the NOSPACE alarm is raised.</summary>
     NoSpace,

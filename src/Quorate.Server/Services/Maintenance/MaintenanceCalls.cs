@@ -68,7 +68,7 @@ internal sealed class MaintenanceCalls(IHostedMember member, Authorizer auth, Kv
                 WrongDowngradeTarget, $"the only supported downgrade target is {DowngradeTarget.ToString(2)}");
         }
 
-        return await ExpectDowngradeAsync(isEnabled: false, options);
+        return await CheckDowngradeStateAsync(mustBeEnabled: false, options);
     }
 
     /// <summary>Records a downgrade, which every member then shows in its status.</summary>
@@ -78,12 +78,13 @@ internal sealed class MaintenanceCalls(IHostedMember member, Authorizer auth, Kv
 
     /// <summary>Cancels a downgrade.</summary>
     public async ValueTask<Failure?> CancelDowngradeAsync(CallOptions options) =>
-        await ExpectDowngradeAsync(isEnabled: true, options)
+        await CheckDowngradeStateAsync(mustBeEnabled: true, options)
         ?? (await kv.WriteAsync(new DowngradeCommand(IsEnabled: false), options)).Rejected;
 
-    // Checks the precondition of a downgrade step. `isEnabled` is whether a downgrade must already be in progress.
-    private async ValueTask<Failure?> ExpectDowngradeAsync(bool isEnabled, CallOptions options)
+    // Checks the precondition of a downgrade step: that a downgrade is in progress, or that none is.
+    private async ValueTask<Failure?> CheckDowngradeStateAsync(bool mustBeEnabled, CallOptions options)
     {
+        // FirstStart means that the node is still bootstrapping.
         if (member.Status.NodeState is NodeState.Unconfigured or NodeState.FirstStart)
         {
             return Reject(NoClusterVersion, "this node is not part of a running cluster yet");
@@ -102,12 +103,12 @@ internal sealed class MaintenanceCalls(IHostedMember member, Authorizer auth, Kv
 
         using (view)
         {
-            if (view.IsDowngradeEnabled == isEnabled)
+            if (view.IsDowngradeEnabled == mustBeEnabled)
             {
                 return null;
             }
 
-            return isEnabled
+            return mustBeEnabled
                 ? Reject(NoDowngrade, "no downgrade is in progress")
                 : Reject(DowngradeEnabled, "a downgrade is already in progress; cancel it first");
         }

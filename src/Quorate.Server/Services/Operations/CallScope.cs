@@ -35,7 +35,8 @@ internal readonly record struct CallScope(Operation Operation, long StartedAt)
     /// <see cref="AdmitAsync"/> decides.
     /// </summary>
     public Caller? TryAdmit(ServiceLayer services, Credentials credentials) =>
-        services.Authorizer.TryAdmit(credentials, Operation.Access) is { } caller && !services.Limits.HasRate(caller)
+        services.Authorizer.TryAdmit(credentials, Operation.Access) is { } caller
+        && !services.Limits.HasRateLimit(caller)
             ? caller
             : null;
 
@@ -45,7 +46,7 @@ internal readonly record struct CallScope(Operation Operation, long StartedAt)
         ServiceLayer services, Credentials credentials, long bytes, DateTime? deadline, CancellationToken callerGone)
     {
         var (caller, denial) = await services.Authorizer.AdmitAsync(credentials, Operation.Access, callerGone);
-        if (!services.Limits.HasRate(caller))
+        if (!services.Limits.HasRateLimit(caller))
         {
             return (caller, denial);
         }
@@ -80,6 +81,7 @@ internal readonly record struct CallScope(Operation Operation, long StartedAt)
         var accounting = Operation.Accounting;
         if (caller is not null && accounting != Accounting.Uncounted)
         {
+            // The duration of a call that mostly waits for other clients, such as a lock, is not load on this member.
             services.Load.Record(caller, new Cost(1, bytes, accounting == Accounting.Waits ? default : elapsed), now);
         }
 
@@ -112,6 +114,7 @@ internal readonly record struct CallScope(Operation Operation, long StartedAt)
             {
                 User = caller?.User,
                 IsDenied = isFailedLogin || result == CallResult.Denied,
+                // A call that ended before its caller was identified cannot have taken effect.
                 IsUnknown = caller is not null && result is CallResult.Abandoned or CallResult.Unknown,
                 Error = result == CallResult.Abandoned ? AuditEvent.Abandoned
                     : result == CallResult.Ok ? null

@@ -25,6 +25,7 @@ internal sealed class PolicyCalls(IHostedMember member, KvCalls kv, UserLimits l
     {
         null => new(NoSubject),
         { Problem: { } problem } => new(Failure.Invalid(problem)),
+        // Each kind of policy has three settings, and null leaves one unchanged.
         { Settings: [null, null, null] } => new(NoSetting),
         _ => kv.WriteAsync(change, options),
     };

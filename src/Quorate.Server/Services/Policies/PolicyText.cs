@@ -53,6 +53,7 @@ internal static class PolicyText
     /// </summary>
     public static string? TargetOf(PolicyCommand? change) => change is null ? null : AuditKeys.Join(
     [
+        // Rejected requests are audited too, so the name may exceed its limit.
         $"{(change.IsForUser ? "user" : "prefix")} "
             + $"\"{Escape(change.Name.Span[..Math.Min(change.Name.Length, PolicyTable.NameBytesMax)])}\"",
         .. (change.IsForUser ? UserSettings : PrefixSettings).Zip(

@@ -96,39 +96,38 @@ internal sealed class EndCalls(
             .Where(info => info.Id != status.Raft.Self && !info.IsAnnounced)
             .Select(info => new SetupNode(info.Name, outgoing.Choose(status.ClientUrlsOf(info.Id)) ?? "", ""));
 
-    // Asks one node to stop. The result is Gone if nothing responds, Stranger if the node is not the intended member,
-    // and Rejects if it cannot be asked or declines.
+    // Asks one node to stop, after checking that the node at its URL is the intended member.
     private static async Task<NodeEnd> StopNodeAsync(
         OtherNodes nodes, MemberStatus status, SetupNode target, string why)
     {
         if (status.FindName(target.Name) is not { } intended)
         {
-            return new NodeEnd(target, NodeEndKind.Stranger, $"\"{target.Name}\" is not a member of this cluster");
+            return new NodeEnd(target, NodeEndKind.WrongNode, $"\"{target.Name}\" is not a member of this cluster");
         }
 
         if (target.ClientUrl.Length == 0)
         {
-            return new NodeEnd(target, NodeEndKind.Rejects, "its client URL is not known to this member");
+            return new NodeEnd(target, NodeEndKind.Failed, "its client URL is not known to this member");
         }
 
         var cluster = status.ClusterId.ToString("x32", CultureInfo.InvariantCulture);
         var id = intended.Id.Value.ToString("x16", CultureInfo.InvariantCulture);
-        var response = await nodes.AskAsync(target.ClientUrl);
+        var response = await nodes.IdentifyAsync(target.ClientUrl);
         if (response.Fault is { } fault)
         {
-            return new NodeEnd(target, response.IsSilent ? NodeEndKind.Gone : NodeEndKind.Rejects, fault);
+            return new NodeEnd(target, response.IsSilent ? NodeEndKind.Unreachable : NodeEndKind.Failed, fault);
         }
 
         if (response.ClusterId != cluster || response.MemberId != id)
         {
             var whose = response.ClusterId == cluster ? "" : " of a different cluster";
             return new NodeEnd(
-                target, NodeEndKind.Stranger,
+                target, NodeEndKind.WrongNode,
                 $"the node at {target.ClientUrl} is \"{response.Name}\"{whose} and was left running");
         }
 
         var order = new StopOrder(cluster, id, $"member \"{status.Name}\", {why}");
         var rejection = await nodes.EndAsync(target.ClientUrl, order);
-        return new NodeEnd(target, rejection is null ? NodeEndKind.Ends : NodeEndKind.Rejects, rejection);
+        return new NodeEnd(target, rejection is null ? NodeEndKind.Stopping : NodeEndKind.Failed, rejection);
     }
 }

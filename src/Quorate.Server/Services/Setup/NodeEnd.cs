@@ -4,18 +4,18 @@ namespace Quorate.Server.Services;
 internal enum NodeEndKind
 {
     /// <summary>The node is shutting down.</summary>
-    Ends,
+    Stopping,
 
     /// <summary>Nothing responds at the node's address.</summary>
-    Gone,
+    Unreachable,
 
     /// <summary>A different node is at that address, and keeps running.</summary>
-    Stranger,
+    WrongNode,
 
     /// <summary>
     /// The server at that address did not identify itself or rejected the request, and keeps running.
     /// </summary>
-    Rejects,
+    Failed,
 }
 
 /// <summary>The shutdown result of one node.</summary>

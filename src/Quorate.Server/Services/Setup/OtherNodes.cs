@@ -40,7 +40,7 @@ internal sealed class OtherNodes(OutgoingConnections outgoing, Credentials? call
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(3);
 
     /// <summary>Fetches a node's identity from its status.</summary>
-    public async Task<NodeResponse> AskAsync(string url)
+    public async Task<NodeResponse> IdentifyAsync(string url)
     {
         var (body, fault, isSilent) = await SendAsync(HttpMethod.Get, url, "/status", content: null);
         if (body is null)
@@ -126,6 +126,7 @@ internal sealed class OtherNodes(OutgoingConnections outgoing, Credentials? call
         }
         catch (HttpRequestException fault)
         {
+            // Explain returns a cause only if a server was reached, such as after a TLS failure.
             return connection.Explain(fault) is { } cause
                 ? (null, $"{url}: {cause}", IsSilent: false)
                 : (null, $"cannot reach {url}: {fault.Message}", IsSilent: true);

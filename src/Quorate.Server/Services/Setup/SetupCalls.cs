@@ -40,7 +40,8 @@ internal sealed class SetupCalls(
     // nodes are ready.
     private async ValueTask<Failure?> CheckSelfAsync(SetupPlan plan, CallOptions options)
     {
-        await member.SeesAsync(static status => status.NodeState != NodeState.Starting, options);
+        // A node that is starting does not yet know whether it has data.
+        await member.TryWaitForAsync(static status => status.NodeState != NodeState.Starting, options);
         var status = member.Status;
         var own = status.Find(status.Raft.Self)?.PeerUrls ?? settings.AdvertisePeerUrls;
         var wanted = plan.Leader.PeerUrl;
@@ -72,7 +73,7 @@ internal sealed class SetupCalls(
     {
         var nodes = new OtherNodes(outgoing);
         var cluster = member.Status.ClusterId.ToString("x32", CultureInfo.InvariantCulture);
-        var responses = await Task.WhenAll(plan.Others.Select(node => AskAsync(nodes, node.ClientUrl, options)));
+        var responses = await Task.WhenAll(plan.Others.Select(node => IdentifyAsync(nodes, node.ClientUrl, options)));
         Failure? first = null;
         for (var i = 0; i < responses.Length; i++)
         {
@@ -86,11 +87,11 @@ internal sealed class SetupCalls(
     }
 
     // Queries a node's state. Retries while the node is starting, because it does not yet know whether it has data.
-    private async Task<NodeResponse> AskAsync(OtherNodes nodes, string url, CallOptions options)
+    private async Task<NodeResponse> IdentifyAsync(OtherNodes nodes, string url, CallOptions options)
     {
         while (true)
         {
-            var response = await nodes.AskAsync(url);
+            var response = await nodes.IdentifyAsync(url);
             if (response.Fault is not null || response.State != NodeState.Starting || options.Deadline.IsOver)
             {
                 return response;
@@ -166,7 +167,7 @@ internal sealed class SetupCalls(
     // Waits until all nodes are voters and this one is the leader.
     private async ValueTask<Failure?> EnsureLeadershipAsync(SetupPlan plan, CallOptions options)
     {
-        if (!await member.SeesAsync(status => AreAllVoters(status, plan), options))
+        if (!await member.TryWaitForAsync(status => AreAllVoters(status, plan), options))
         {
             return new Failure(
                 FailureCode.Timeout,
@@ -186,7 +187,7 @@ internal sealed class SetupCalls(
             return Failures.Of(rejected);
         }
 
-        var isLeader = await member.SeesAsync(static status => status.Raft.Role == RaftRole.Leader, options);
+        var isLeader = await member.TryWaitForAsync(static status => status.Raft.Role == RaftRole.Leader, options);
         return isLeader ? null : Failures.Of(TransferRefusal.UnderWay);
     }
 
@@ -194,6 +195,7 @@ internal sealed class SetupCalls(
         !status.Raft.Config.IsJoint && plan.All.All(node => status.Members.Any(info =>
             info.Name == node.Name && !info.IsAnnounced && status.Raft.Config.Voters.Contains(info.Id)));
 
+    // These nodes have no data to lose: Alone is an empty cluster of one, and FirstStart is still bootstrapping.
     private static bool CanBootstrapOrJoin(NodeState state) =>
         state is NodeState.Unconfigured or NodeState.Alone or NodeState.FirstStart;
 }

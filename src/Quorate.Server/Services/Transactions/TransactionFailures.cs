@@ -38,6 +38,7 @@ internal static class TransactionFailures
                 "the outcome of the first attempt is no longer recorded; read the keys before retrying"),
             { Error: ApplyError.Reserved } => (FailureCode.Reserved,
                 "these keys are temporarily reserved by a priority transaction; try again"),
+            // The pin may be gone by now if this is the stored result of an earlier attempt.
             { Error: ApplyError.Pinned } => (Precondition, result.Claims?.OldestPin is { } pin
                 ? $"revision {pin.Revision} is pinned by transaction {pin.TransactionId:x16} \"{pin.Label}\"; compact "
                     + "only up to that revision, or wait for the transaction to finish"

@@ -72,6 +72,7 @@ internal sealed class LongCall(List<StreamSignal> signals, CancellationToken sto
         StreamEnd.Unconfigured => Failures.Of(RefusalReason.Unconfigured),
         StreamEnd.DiskStalled => ServingGate.DiskStalled,
         StreamEnd.LinkStalled => ServingGate.LinkStalled,
+        // The member has no leader, or no longer takes part in its cluster. Another member may serve the call.
         _ => Failures.Of(RefusalReason.NoLeader),
     };
 }

@@ -50,6 +50,7 @@ internal sealed class WatchCalls : IDisposable
         }
 
         var status = _member.Status;
+        // Policies and purges give a key range its own compact revision, which is called its floor.
         var oldestReadable = status.ReadFloors.Of(query.Key.Span, query.RangeEnd.Span);
         if (await _auth.AuthorizeAsync(caller, Privilege.Read(query.Key, query.RangeEnd)) is { } denial)
         {

@@ -127,6 +127,8 @@ internal sealed class WatchReader : IWatchConsumer, IDisposable
             return false;
         }
 
+        // Besides this reader's buffer, the server's memory budget must have space. Weight is the charge per byte,
+        // which covers the queued event and its response.
         var hasMemory = _memory is null || _memory.TryQueue(size * _memory.Weight);
         if (!hasMemory)
         {

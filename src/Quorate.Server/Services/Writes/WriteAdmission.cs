@@ -26,6 +26,8 @@ internal sealed class WriteAdmission(
     {
         for (; write.Step != AdmissionStep.Done; write.Step++)
         {
+            // Inputs are the stored values that applying the command may read. Without any, there are no compared
+            // values to limit and none to prefetch from disk.
             var verdict = write.Step switch
             {
                 AdmissionStep.Request => CheckRequest(write),
@@ -74,6 +76,7 @@ internal sealed class WriteAdmission(
 
     private AdmissionVerdict CheckCompares(in AdmissionState write)
     {
+        // This step limits how much stored data the compares of a transaction read when it is applied.
         if (!CompareCost.DependsOnStore(write.Command))
         {
             return Admitted;
@@ -115,6 +118,7 @@ internal sealed class WriteAdmission(
             {
                 WriteFit.Waits => WaitFor(WaitReason.FreeSpace),
                 WriteFit.OverLimit or WriteFit.OverQuota when !hasCaughtUp => WaitFor(WaitReason.LatestSize),
+                // The rejection is a wait too, because it may first have to raise the NOSPACE alarm.
                 _ => WaitFor(WaitReason.QuotaRejection),
             };
         }
@@ -156,6 +160,7 @@ internal sealed class WriteAdmission(
             write.Author ??= authors.TryFind(options.Caller);
             if (write.Author is null)
             {
+                // The request was forwarded, and its author depends on whether the sender is a member.
                 return WaitFor(WaitReason.Author);
             }
         }

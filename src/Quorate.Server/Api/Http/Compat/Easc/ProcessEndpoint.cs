@@ -74,7 +74,7 @@ internal sealed class ProcessEndpoint(ClusterCalls cluster, EndCalls ends, Respo
         var json = buffer.Json;
         json.WriteStartObject();
         json.WriteStartArray("nodes"u8);
-        foreach (var (node, kind, words) in others.Append(new NodeEnd(self, NodeEndKind.Ends, Words: null)))
+        foreach (var (node, kind, words) in others.Append(new NodeEnd(self, NodeEndKind.Stopping, Words: null)))
         {
             json.WriteStartObject();
             json.WriteString("id"u8, node.Name);
@@ -91,9 +91,9 @@ internal sealed class ProcessEndpoint(ClusterCalls cluster, EndCalls ends, Respo
 
     private static string ResultOf(NodeEndKind kind) => kind switch
     {
-        NodeEndKind.Ends => "ok",
-        NodeEndKind.Gone => "gone",
-        NodeEndKind.Stranger => "stranger",
+        NodeEndKind.Stopping => "ok",
+        NodeEndKind.Unreachable => "gone",
+        NodeEndKind.WrongNode => "stranger",
         _ => "failed",
     };
 }
