@@ -266,6 +266,7 @@ public sealed partial class Member : IDisposable
         var sinceLeader = raft.TicksSinceLeader;
         if (sinceLeader >= 0 && raft.Role != RaftRole.Leader)
         {
+            // An idle member receives its ticks late. The leader's own 0, and -1 for no contact yet, do not age.
             sinceLeader += _ticker?.Undelivered ?? 0;
         }
 
@@ -288,6 +289,8 @@ public sealed partial class Member : IDisposable
             Claims = view.Claims,
             IsDowngradeEnabled = view.IsDowngradeEnabled,
             History = _options.History,
+
+            // A corrupt member has stopped taking part in Raft, so its own alarm may never reach its state.
             Alarms = Corruption is null
                 ? view.Alarms.Alarms
                 : [.. view.Alarms.Alarms.Union([new Alarm(Self.Value, AlarmKind.Corrupt)])],
@@ -417,12 +420,14 @@ public sealed partial class Member : IDisposable
         }
         else if (Raft.Last == NodeStarter.FirstId && _startsFromSnapshot)
         {
+            // Only a restore from a backup creates a snapshot at the cluster's first entry.
             using var view = OpenView();
             logger.BeginsRestored(
                 identity.Name, identity.ClusterId.ToString("x32"), DescribePeers(), view.Revision.Value);
         }
         else if (Raft.Last.Index <= LogIndex.Zero.Next)
         {
+            // The log has at most the initial configuration, so this member is new.
             logger.Begins(identity.Name, identity.ClusterId.ToString("x32"), DescribePeers());
         }
         else

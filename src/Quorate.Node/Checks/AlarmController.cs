@@ -44,7 +44,7 @@ internal sealed class AlarmController(GroupContext context, ILogger logger)
         }
 
         // A deadlock is a hash mismatch in which no hash can reach a quorum. Its duration is counted in regular rounds,
-        // which are evenly spaced.
+        // which are evenly spaced. It needs no alarm while another one already stops writes.
         if (!isExtraRound)
         {
             RaiseAlarmIfHashesStayTied(alarms.StopsWrites ? null : cluster.FindDeadlock(own), proposals);

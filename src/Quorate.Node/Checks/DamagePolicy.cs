@@ -40,8 +40,8 @@ internal sealed class DamagePolicy(GroupContext context, CoreView core, ValueRep
             return damage;
         }
 
-        // A leader with missing values cannot send a snapshot, so it transfers leadership if a peer may need one.
-        // A member is intact if its hashes match the others' and it has no missing values.
+        // A leader with missing values cannot send a snapshot. If it cannot stop either, it transfers leadership when a
+        // peer may need one, because that peer's hashes do not match.
         var mayTransfer =
             _dispensableRounds == 0 && core.Leader == context.Self && context.Clock.Now >= _nextTransferTick;
         if (!mayTransfer || cluster.All.All(vitals => cluster.HasMatchingHashes(vitals.Member)))
@@ -49,6 +49,7 @@ internal sealed class DamagePolicy(GroupContext context, CoreView core, ValueRep
             return null;
         }
 
+        // A member is intact if its hashes match the others' and it has no missing values.
         var successor = Array.FindIndex(voters, voter => voter != context.Self && cluster.IsIntact(voter));
         if (successor >= 0)
         {

@@ -39,6 +39,7 @@ internal sealed class DirectoryMonitor(DataDirectory directory, Wal wal, MemberO
             Volatile.Write(ref _ticks, 0);
             if (!DetectLostFiles())
             {
+                // No file that the member depends on is gone. Other deleted files can be replaced while it runs.
                 wal.MarkUnlinkedSegments();
                 _groups.ForEach(static group => group.Scrubber.RewriteDeletedCheckpoint());
             }

@@ -49,6 +49,8 @@ internal sealed class DiskStallDetector(
         // If the leader's disk hangs too, as when members share a disk, there is no better member for clients.
         var isLeftBehind = leader is not null && leader.Candidacy is not { IsYielding: true }
             && LogIndex.Max(leader.Applied.Index, raft.Commit) > raft.Persisted;
+
+        // A full disk does not hang: writes are rejected for lack of space instead.
         if (log.NoSpace || !IsBlocked || !isLeftBehind)
         {
             _stall = DiskStall.None;

@@ -31,7 +31,8 @@ internal sealed class FollowerProgress(int silenceTicks)
     /// <summary>Returns why the follower is stalled, or null.</summary>
     public StallCause? Update(in FollowerStatus follower, RaftStatus leader, LinkFailures failures, long now)
     {
-        // Lost connections count only while the follower is behind and makes no progress.
+        // Lost counts the closed connections that carried our data, and TimedOut those on which the follower's data
+        // stopped arriving. Lost ones count only while the follower is behind and makes no progress.
         _lost += failures.Lost - _failuresSeen.Lost;
         if (follower.Match > _match || follower.Match >= leader.Last.Index)
         {
@@ -67,6 +68,7 @@ internal sealed class FollowerProgress(int silenceTicks)
             return StallCause.Link;
         }
 
+        // A learner may lag, because no quorum depends on it.
         if (isBehind && !follower.IsLearner)
         {
             return StallCause.Behind;

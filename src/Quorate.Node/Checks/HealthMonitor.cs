@@ -152,6 +152,8 @@ internal sealed class HealthMonitor(
         using var view = state.OpenView();
         var own = ComputeVitals(view);
         var cluster = new ClusterVitals(config, [own, .. _reports.Select(static known => known.Vitals)]);
+
+        // FindCorruption measures time by counting its calls, so it runs only in the evenly spaced regular rounds.
         var checksForCorruption = _corruption is null && !isExtra;
         var finding = checksForCorruption ? FindCorruption(cluster, own) : null;
         if (finding is not null)

@@ -93,6 +93,7 @@ internal sealed class Scrubber : IDisposable
     /// <summary>Has the deleted files of the newest checkpoint written again, from memory and the open files.</summary>
     public void RewriteDeletedCheckpoint()
     {
+        // OpenPaths asks the operating system, so it cannot check a simulated or in-memory file system.
         if (_snapshots.Files is not RealFileSystem || _snapshots.List() is not [var newest, ..])
         {
             return;
@@ -171,6 +172,8 @@ internal sealed class Scrubber : IDisposable
 
             done = _schedule.Period;
             _progress = new(Next: 0, Last: 0, _schedule.UnixSeconds);
+
+            // Overwrite a saved position, or a restart would resume the pass that has just ended.
             if (_hasProgressFile)
             {
                 _ = _progress.TrySave(_snapshots);

@@ -85,6 +85,8 @@ internal sealed class ValueExchange(StateInUse state, LogRanges log, GroupLink l
     public ValueCopy ReadLocal(ValueId id)
     {
         using var view = state.OpenView();
+
+        // This member cannot tell while a snapshot installation has unloaded its keys, or before it has the revision.
         if (view.Root.IsUnloaded || id.Revision > view.Revision.Value)
         {
             return new ValueCopy(CopyStatus.Unknown, []);
@@ -115,6 +117,7 @@ internal sealed class ValueExchange(StateInUse state, LogRanges log, GroupLink l
         using var view = state.OpenView();
         try
         {
+            // Entries cannot be replayed on a state whose keys were unloaded to install a snapshot.
             if (view.Root.IsUnloaded)
             {
                 return;

@@ -86,6 +86,7 @@ internal sealed class ValueRepairer(
 
     private IEnumerable<DamagedValue[]> SplitIntoRequests(IEnumerable<DamagedValue> values)
     {
+        // A request may go to any connected peer, so it must fit the lower limits of an older release.
         var (valuesMax, bytesMax) = ListPeers().Where(link.IsUp).All(link.AcceptsLargeRepairs)
             ? (ValueMessage.ValuesMax, ValueMessage.BytesMax)
             : (ValueMessage.SmallValuesMax, ValueMessage.SmallBytesMax);
@@ -209,12 +210,14 @@ internal sealed class ValueRepairer(
         using var view = state.OpenView();
         if (Array.Find(view.Root.Segments!.Files, segment => segment.Info.Id == file) is not { } found)
         {
+            // The state no longer uses this file, so its values need no repair.
             return false;
         }
 
         using var versions = new VersionCursor(view, Math.Max(next.Revision, found.FirstRevision), isScan: true);
         for (var read = 0L; versions.MoveNext() && versions.Row <= found.LastRow;)
         {
+            // The cursor starts at a whole revision, whose first rows may be verified already or in an earlier file.
             if (versions.Row < Math.Max(next.Row, found.FirstRow))
             {
                 continue;

@@ -51,6 +51,7 @@ internal sealed record ClusterHealth(
         var hasQuorum = ClusterVitals.IsQuorum(config, working.Contains);
         if (hasQuorum)
         {
+            // A quorum stores entries, so an overdue commit means that some of its voters are slow.
             var voters = members.Where(one => working.Contains(one.Id) && config.IsVoter(one.Id));
             var slow = FindSlow([.. voters], leader).Except([.. stalled.Select(static one => one.Id)]);
             stalled.AddRange(slow.Select(static id => new StalledMember(id, StallCause.Slow)));

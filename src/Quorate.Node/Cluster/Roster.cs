@@ -171,7 +171,7 @@ public sealed class Roster
 
     private static bool TryReadMember(ref ReadOnlySpan<byte> source, [NotNullWhen(true)] out MemberInfo? member)
     {
-        const int FixedBytes = 8 + 1 + 16 + 8;
+        const int FixedBytes = 8 + 1 + 16 + 8; // id, flags, directory, replaces
         member = null;
         if (source.Length < FixedBytes)
         {

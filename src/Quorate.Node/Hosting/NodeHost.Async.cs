@@ -225,6 +225,7 @@ public sealed partial class NodeHost
             }
             catch (OperationCanceledException) when (replaced.IsCancellationRequested)
             {
+                // An identity change has replaced the member. Continue with the new one, unless the caller cancelled.
                 cancellationToken.ThrowIfCancellationRequested();
             }
             catch (ObjectDisposedException)

@@ -101,6 +101,8 @@ internal sealed class StreamMonitor
     {
         { NodeState: NodeState.Removed } => StreamEnd.Removed,
         { NodeState: NodeState.Unconfigured } => StreamEnd.Unconfigured,
+
+        // Out of service: its data is rolled back, corrupt or deleted, or its peers dispute its identity.
         { NodeState: NodeState.WentBack } or { Corruption: not null } or { MissingPath: not null }
             or { IsRejected: true } or { Conflict: not null } => StreamEnd.Withdrawn,
         _ => _member.IsCutOff ? StreamEnd.LinkStalled : null,
@@ -148,6 +150,8 @@ internal sealed class StreamMonitor
         public bool NeedsUpdate(MemberStatus status) =>
             _failedChecks > 0 || _source.IsCancellationRequested || findFault(status) is not null;
 
+        // Ends the calls once a fault has lasted for checksMax checks. `intervals` is 0 when a call opens between two
+        // checks, which must not count as elapsed time.
         public void Update(MemberStatus status, int intervals)
         {
             var fault = findFault(status);

@@ -98,6 +98,8 @@ internal sealed class LeaseExpirer(LeaseClock clock) : IProposalWaiter
 
         List<byte[]> commands = [];
         Scan(state, commands);
+
+        // No lease expires while it could not be renewed: during an outage, or while an alarm stops writes.
         if (clock.IsRunning && !state.Tables.Alarms.StopsWrites)
         {
             var supportsStamps = state.FeatureLevel >= Stamp.FirstLevel;
@@ -156,6 +158,7 @@ internal sealed class LeaseExpirer(LeaseClock clock) : IProposalWaiter
 
             if (!leases.TryGet(id, out var lease))
             {
+                // The lease was revoked after it was queued.
                 _queue.Dequeue();
                 continue;
             }

@@ -32,7 +32,10 @@ internal sealed class GroupLogger(ILogger logger, NodeMetrics metrics, IReadOnly
     /// <summary>Logs that the leader is correcting revision timestamps that are this far in the future.</summary>
     public void CorrectingStamps(long seconds) => logger.CorrectingStamps(seconds);
 
-    /// <summary>Logs an event of the Raft core. Returns true if it changed the leader or this member's role.</summary>
+    /// <summary>
+    /// Logs an event of the Raft core. Returns true if the status must be published at once, because the event may have
+    /// changed the leader, role, term, configuration or transfer target.
+    /// </summary>
     public bool Log(RaftFact fact)
     {
         switch (fact)
@@ -82,6 +85,7 @@ internal sealed class GroupLogger(ILogger logger, NodeMetrics metrics, IReadOnly
                 logger.Truncated(CoreText.OfEntries(cut.From, cut.To));
                 return false;
             case RaftFact.GaveWay hangs:
+                // This leader's disk is stalled, so it has asked another voter to take over.
                 logger.GaveWay(NameOf(hangs.To));
                 return false;
             case RaftFact.MessageRejected wrong:

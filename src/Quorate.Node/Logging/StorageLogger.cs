@@ -29,6 +29,7 @@ internal sealed class StorageLogger(ILogger logger, NodeMetrics metrics)
         }
     }
 
+    // An event without a message of its own is a warning (StorageRemarkable) if an operator should know about it.
     private void Log(StorageFact fact)
     {
         switch (fact)
@@ -60,10 +61,12 @@ internal sealed class StorageLogger(ILogger logger, NodeMetrics metrics)
                 logger.SnapshotNotStored(cause.Path, cause.What);
                 break;
             case StorageFact.WalPrefixSkipped { MayBeStale: false } prefix:
+                // Leftover files of an earlier copy cannot explain the skipped part of the WAL, so it is damage.
                 RecordDamage(prefix.Damage.Path);
                 logger.StorageRemarkable(fact);
                 break;
             case StorageFact.PeerAwaited awaited:
+                // The data is unusable, and stays in place until a peer can replace it.
                 RecordDamage(awaited.Cause.Path);
                 logger.StorageRemarkable(fact);
                 break;

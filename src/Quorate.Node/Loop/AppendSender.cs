@@ -119,6 +119,7 @@ internal sealed class AppendSender(
     {
         if (!entries.TryResolve(append.Range, _records))
         {
+            // The entries are not in memory. Reads end in order, so this one need not wait for an earlier one.
             _reading.Enqueue(append.To);
             background.ReadRange(append);
             return true;

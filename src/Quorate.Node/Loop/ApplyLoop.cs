@@ -335,6 +335,7 @@ internal sealed class ApplyLoop : IApplySink, IDisposable
         CountApplied(records);
         if (_state.Root.Floors != floorsBefore)
         {
+            // The batch has compacted history. Watchers must retain what they need before its space is reclaimed.
             _watches.Compacted();
         }
 

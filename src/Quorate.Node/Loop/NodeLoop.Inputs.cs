@@ -126,6 +126,8 @@ internal sealed partial class NodeLoop
     {
         var options = _context.Options;
         var last = taken.Metadata.Last.Index;
+
+        // Under disk pressure, the newest snapshot on disk is reported too, even if this member did not take it.
         if (taken.Pressure != DiskPressure.None && last > _core.Status().Applied)
         {
             // This snapshot came from a leader and has only just been installed, so there is no earlier log to trim.

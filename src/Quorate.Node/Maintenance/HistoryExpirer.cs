@@ -28,11 +28,14 @@ internal sealed class HistoryExpirer(MemberOptions options, ClusterClock clock) 
         }
 
         _lastTick = tick;
+
+        // The command carries the cluster time, so a majority of the voters' clocks must agree on it.
         if (!leads || !clock.IsAgreed)
         {
             return null;
         }
 
+        // The time is 0 while it is unknown.
         var nowMs = clock.NowMs;
         if (nowMs <= 0 || !store.Root.Tables.Policies.Prefixes.Any(static policy => policy.KeepHistorySeconds > 0))
         {

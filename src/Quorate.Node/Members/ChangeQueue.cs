@@ -260,12 +260,13 @@ internal sealed class ChangeQueue
         }
     }
 
-    // Advances one change, and returns the configuration to propose, if any. Asker is the member whose caller requested
-    // it, and only that member forwards it.
+    // Advances one change, and returns the configuration to propose, if any. Requester is the member whose caller asked
+    // for it, and only that member forwards it.
     private ClusterConfig? StepOne(PendingChange pending)
     {
         if (pending.Ticket is { IsCompleted: true })
         {
+            // The caller already has an outcome, such as a timeout.
             _waiting.Remove(pending);
         }
         else if (Now >= pending.DeadlineTick)

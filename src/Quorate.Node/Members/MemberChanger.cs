@@ -27,6 +27,8 @@ internal sealed class MemberChanger(UInt128 cluster, ClusterConfig config)
     {
         MemberChange.Add add => add.PeerUrls,
         MemberChange.Replace replace => replace.PeerUrls,
+
+        // An announced member was added before it started, so there may be no node to respond yet.
         MemberChange.Update update when roster.Find(update.Member) is { IsAnnounced: false } => update.PeerUrls,
         _ => [],
     };
@@ -133,6 +135,7 @@ internal sealed class MemberChanger(UInt128 cluster, ClusterConfig config)
         // with its old member id may replace its own old entry in the member list.
         if (FindKnown(found) is { } known && !(known.Id == replaces && found.State == NodeState.FirstStart))
         {
+            // A request that asks for no new replacement is treated as a retry of the one that added the node.
             return replaces == NodeId.None || known.Replaces == replaces
                 ? PlanRepeatedAdd(known, name, urls)
                 : Reject(
@@ -249,6 +252,8 @@ internal sealed class MemberChanger(UInt128 cluster, ClusterConfig config)
             ChangeRefusal.OlderFeatures,
             $"{found} supports feature level {found.FeatureLevel}, but this cluster uses level {LevelInForce}: upgrade "
             + "that node first"),
+
+        // These nodes are empty. One that is still bootstrapping has not taken part in Raft, whatever its cluster id.
         { State: NodeState.Unconfigured or NodeState.Alone } when found.ClusterId != cluster => null,
         { State: NodeState.FirstStart } => null,
         { State: NodeState.Starting } when found.ClusterId != cluster => Reject(
@@ -296,6 +301,7 @@ internal sealed class MemberChanger(UInt128 cluster, ClusterConfig config)
             return rejection;
         }
 
+        // If the node claims the member's id, its data directory differs. An empty node could replace the member.
         var reason = found.Member == member.Id ? ChangeRefusal.OtherDirectory : ChangeRefusal.OtherCluster;
         var message = $"the node at {string.Join(',', urls)} is {found}, not {member}";
         if (ValidateNewcomer(found) is null)

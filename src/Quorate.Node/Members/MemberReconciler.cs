@@ -69,6 +69,7 @@ internal sealed class MemberReconciler
     /// </summary>
     public ConfigProposal? NextProposal()
     {
+        // An announced member that has responded to a probe becomes a learner without waiting for the next round.
         while (_responses.TryDequeue(out var response))
         {
             if (PlanContact(response.Member, response.Url, response.Found) is { } target)
@@ -87,6 +88,7 @@ internal sealed class MemberReconciler
             return new ConfigProposal(ProposalId.None, wanted, Force: false);
         }
 
+        // The leader probes once per round, and only if no membership change or transfer is in progress.
         if (_mayProbe)
         {
             _mayProbe = false;
@@ -210,6 +212,8 @@ internal sealed class MemberReconciler
     private void UpdateOwnAddressIfMoved()
     {
         var urls = _context.Options.AdvertisePeerUrls;
+
+        // A new member was just reached at its recorded URLs, and default (assumed) URLs must not replace those.
         var mayHaveMoved = _wasMember && urls.Count > 0 && !_context.Options.AdvertisedIsAssumed;
         if (!mayHaveMoved || _core.Leader == NodeId.None || _membership.Roster.Find(_context.Self) is not { } self)
         {

@@ -186,6 +186,7 @@ internal sealed class ClusterClock(NodeId self, TimeProvider? time, ILogger logg
             return established;
         }
 
+        // No majority has agreed yet. A single clock is not used, because nothing would show that it is wrong.
         return _votes.Count > 1 ? ComputeMedian() : double.NaN;
     }
 

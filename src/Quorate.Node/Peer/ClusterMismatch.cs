@@ -26,6 +26,8 @@ internal static class ClusterMismatch
             // The cluster ids differ although the tokens and member lists match, so at least one member was restored
             // from a backup. The message must not simply advise restoring again: that would lose any writes accepted
             // since the first restore.
+
+            // FirstStart means that a node is bootstrapping without data, so it is the one that was not restored.
             var isOwnNew = own.State == NodeState.FirstStart;
             var isOtherNew = other.State == NodeState.FirstStart;
             if (isOwnNew && !isOtherNew)

@@ -27,6 +27,8 @@ public static partial class PeerCodec
         {
             case MemberChange.Add add:
                 WriteChange(target, ChangeKind.Add, NodeId.None, add.Name, add.PeerUrls, add.StaysLearner);
+
+                // An optional last field, which is sent only to add one specific node.
                 if (add.Directory != UInt128.Zero)
                 {
                     target.U128(add.Directory);
@@ -115,6 +117,7 @@ public static partial class PeerCodec
         {
             ChangeKind.Add => new MemberChange.Add(name, urls, staysLearner)
             {
+                // An optional last field. Zero accepts a node with any data directory.
                 Directory = reader.Left > 0 ? reader.U128() : UInt128.Zero,
             },
             ChangeKind.Announce => new MemberChange.Announce(urls, staysLearner),

@@ -24,7 +24,7 @@ public static partial class PeerCodec
         {
             PeerFrameKind.AppendRequest => ReadAppend(ref reader, head, body),
             PeerFrameKind.ForwardedProposals => ReadForward(ref reader, head, body),
-            _ when ReadPlain(ref reader, head) is { } plain => new PeerMessage(plain, NoSlices),
+            _ when ReadWithoutPayload(ref reader, head) is { } plain => new PeerMessage(plain, NoSlices),
             _ => default(PeerMessage?),
         };
         if (decoded is null || !reader.IsWhole)
@@ -58,6 +58,8 @@ public static partial class PeerCodec
 
         var reader = new PeerReader(body);
         var term = ReadHead(ref reader).Term;
+
+        // A vote message or a rejected append shows only that its term is durable.
         var isAcceptedAppend = kind == PeerFrameKind.AppendResponse && reader.Bool();
         var index = isAcceptedAppend ? reader.Index() : LogIndex.Zero;
         return reader.Failed ? null : new EntryId(term, index);
@@ -123,7 +125,7 @@ public static partial class PeerCodec
         return new Head(kind, reader.Node(), reader.Node(), reader.Term());
     }
 
-    private static Message? ReadPlain(ref PeerReader r, Head h) => h.Kind switch
+    private static Message? ReadWithoutPayload(ref PeerReader r, Head h) => h.Kind switch
     {
         PeerFrameKind.VoteRequest => new Message.VoteRequest(h.From, h.To, h.Term, r.Id(), r.Bool()),
         PeerFrameKind.VoteResponse => new Message.VoteResponse(h.From, h.To, h.Term, r.Bool()),

@@ -68,6 +68,8 @@ public static partial class PeerCodec
             CompactRevision = new Revision((long)reader.U64()),
             Records = ReadMarks(ref reader),
         };
+
+        // The remaining fields are optional, because earlier releases end the report sooner.
         var flags = reader.Left > 0 ? reader.U8() : 0;
         vitals = vitals with
         {

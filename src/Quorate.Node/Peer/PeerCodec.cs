@@ -18,7 +18,7 @@ public static partial class PeerCodec
     {
         var start = PeerFrame.Begin(target, KindOf(message));
         WriteHead(target, message.From, message.To, message.Term);
-        WriteRest(target, message);
+        WriteFieldsAfterHead(target, message);
         return PeerFrame.End(target, start);
     }
 
@@ -110,7 +110,7 @@ public static partial class PeerCodec
         target.U64(term.Value);
     }
 
-    private static void WriteRest(PeerBuffer target, Message message)
+    private static void WriteFieldsAfterHead(PeerBuffer target, Message message)
     {
         switch (message)
         {

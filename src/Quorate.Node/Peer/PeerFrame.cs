@@ -147,9 +147,8 @@ internal static class PeerFrame
     // may use kinds and groups that this one does not know.
     private static string? ValidateHead(ReadOnlySpan<byte> body)
     {
-        var version = KindOf(body) is >= PeerFrameKind.Hello and <= PeerFrameKind.Refuse
-            ? HandshakeVersion
-            : ProtocolVersion;
+        var isHandshake = KindOf(body) is >= PeerFrameKind.Hello and <= PeerFrameKind.Refuse;
+        var version = isHandshake ? HandshakeVersion : ProtocolVersion;
         if (body[0] != version)
         {
             return $"a frame with unsupported version {body[0]}";

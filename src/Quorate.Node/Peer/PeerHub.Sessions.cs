@@ -49,6 +49,8 @@ public sealed partial class PeerHub
             }
         }
 
+        // Two causes of differing cluster ids get a more helpful message: this node has lost its data directory while
+        // its old peers still dial it, or the two were bootstrapped with different flags.
         if (rejection is { Because: RefusedBecause.ForeignCluster }
             && _options.WipedNodeGuard?.OnForeignCall(own, hello) is { } conflict)
         {
@@ -196,6 +198,7 @@ public sealed partial class PeerHub
             }
         }
 
+        // An inquiry asks which node is at an address. Without a Hello, its caller has had no result yet.
         if (session is { IsInquiry: true, Hello: null })
         {
             Sink.InquiryEnded(session.Inquiry, new InquiryResult(null, IsOtherProtocol: false, why));
@@ -240,6 +243,8 @@ public sealed partial class PeerHub
             case RefusedBecause.Removed when byPeer:
                 Sink.ToldRemoved();
                 break;
+
+            // WentBack means that the rejected member has lost writes that it had acknowledged.
             case RefusedBecause.WentBack when byPeer:
                 Sink.ToldWentBack();
 
@@ -393,6 +398,7 @@ public sealed partial class PeerHub
         link.Leave(session);
         if (session.IsDialed)
         {
+            // Only a connection that has lasted resets the backoff, so that a flapping peer is not dialed in a loop.
             Reschedule(link.Redial, wasStable: wasUp && session.UpTicks >= _options.RedialTicksMax);
         }
 

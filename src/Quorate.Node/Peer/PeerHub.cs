@@ -423,6 +423,7 @@ public sealed partial class PeerHub
                 link.DialFailures.Tick();
             }
 
+            // A peer needs only one outgoing connection, and none if it is not in the configuration (Info).
             if (_closed || link.Dialed is not null || link.Info is null)
             {
                 return null;

@@ -217,11 +217,13 @@ internal sealed class PeerLink(NodeId id, PeerOutput output, RedialTimer redial,
             return;
         }
 
-        // A failure counts only while the other connection works. Otherwise the peer may simply be down.
+        // A failure counts only while the other connection works, that is, has received data within half the timeout.
+        // Otherwise the peer may simply be down.
         var other = session == _current ? Control : _current;
         var isOtherWorking = other is not null && 2 * other.SilentTicks < silenceTicksMax;
         if (isOtherWorking)
         {
+            // Lost counts only the connection that carries our data, but the peer's data can stop on either one.
             Failures = new LinkFailures(
                 Failures.Lost + (session == _current ? 1 : 0),
                 Failures.TimedOut + (session.SilentTicks > silenceTicksMax ? 1 : 0));

@@ -208,6 +208,7 @@ internal sealed class PeerSession : IPeerConnectionHandler
             return;
         }
 
+        // The dial and the handshake are counted separately, so that each gets the whole timeout.
         int waitedTicks;
         if (_phase == Phase.Dialing)
         {
@@ -264,6 +265,7 @@ internal sealed class PeerSession : IPeerConnectionHandler
             }
         }
 
+        // Without a clock, nothing is sent above. An empty frame then keeps the peer from timing out.
         if (!_hasSent && _ticksSinceSend >= _options.KeepAliveTicks)
         {
             SendEmptyFrame(PeerFrameKind.KeepAlive);
@@ -392,6 +394,7 @@ internal sealed class PeerSession : IPeerConnectionHandler
     {
         switch (kind)
         {
+            // A keep-alive may carry a probe or a clock report. Any other has done its job by arriving.
             case PeerFrameKind.KeepAlive when RoundTripProbe.TryRead(body, out var probe):
                 OnProbe(probe);
                 break;
@@ -500,6 +503,8 @@ internal sealed class PeerSession : IPeerConnectionHandler
     {
         WasRejected = !rejection.IsTransient;
         _hub.OnRejected(this, rejection, byPeer);
+
+        // OnRejected logs a lasting rejection. The text of any other, and an inquiry's result, come from this reason.
         End(isDialRefused: false, rejection switch
         {
             { IsFromWrongNode: true } => "a different member responds at that address",

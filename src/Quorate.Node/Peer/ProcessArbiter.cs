@@ -45,6 +45,7 @@ internal sealed class ProcessArbiter
 
         if (rival is null)
         {
+            // Prefer the process at the member's recorded address, and then the one that has run longer.
             var connectedRank = RankOf(connected.Hello!, connected.UpTicks);
             _rivals.Add(new Rival(hello.BootNonce, IsPreferred: RankOf(hello, 0).CompareTo(connectedRank) > 0));
             _rivals.RemoveRange(0, Math.Max(0, _rivals.Count - RivalsMax));

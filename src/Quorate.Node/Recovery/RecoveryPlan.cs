@@ -180,6 +180,8 @@ public sealed class RecoveryPlan
             { HasTornTail: true } when survey.HardState.Term >= Own.Last.Term =>
                 $"the last write to {path} is incomplete or damaged, and may have been acknowledged",
             { IsLogBehindSnapshot: true } => $"the WAL of {path} ends before its snapshot, and may be an old copy",
+
+            // A more up-to-date log was passed over only because it lacks a committed entry.
             _ when survey.Last > Own.Last => $"{path} contains entries from a later term, which will be discarded",
             _ when IsUnconfirmedBootstrap(survey) =>
                 $"{path} contains only the initial configuration and may have been wiped and bootstrapped again",

@@ -97,6 +97,7 @@ internal sealed class SnapshotReceiver(
     {
         if (chunk.Transfer == _completed)
         {
+            // The sender is still sending, so the final acknowledgement may have been lost.
             link.Send(chunk.From, new SnapshotAck(chunk.Transfer, (ulong)chunk.Total, SnapshotAckStatus.Complete));
             return;
         }

@@ -58,7 +58,8 @@ internal sealed class SnapshotSender(
         {
             var transfer = _transfers[i];
 
-            // Time spent waiting for the rate limit does not count toward the peer's timeout.
+            // Time spent waiting for the rate limit does not count toward the peer's timeout. Blocked means that the
+            // last chunk could not be read or sent; it is tried again after each tick.
             var awaitsAck = transfer.Sent > transfer.Acknowledged;
             if (transfer.Blocked || awaitsAck)
             {

@@ -35,6 +35,7 @@ internal sealed class SnapshotSource(StoredState stored, int stepBytes) : IBuffe
     {
         if (_export is null)
         {
+            // A snapshot in the older format holds the whole state in one file, which is sent as it is.
             return stored.Whole!.ReadAt(offset, target);
         }
 

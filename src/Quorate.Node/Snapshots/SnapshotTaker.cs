@@ -178,7 +178,8 @@ internal sealed class SnapshotTaker(
             return;
         }
 
-        // Log only the first failure, however often the checkpoint is retried.
+        // Log only the first failure. The rewrite backoff counts every failure, and unlike _backOff, it is not reset
+        // when a plain checkpoint succeeds in between.
         if (_rewriteBackOff.Failures == 0)
         {
             facts.SnapshotHadNoSpace(full);

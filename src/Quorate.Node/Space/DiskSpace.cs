@@ -281,7 +281,8 @@ internal sealed class DiskSpace(
         return needed < _valueFileBytes / 4 ? 0 : Math.Min(needed, disk.TotalBytes / BallastShareMax);
     }
 
-    // Resizes the ballast file and returns its size.
+    // Moves the ballast file's size toward the target, growing by at most `spare`. Returns the size to budget for, even
+    // if resizing failed. Attempts are spaced out, and more so after a failure.
     private long ResizeBallast(long current, long target, long spare)
     {
         var wanted = Math.Min(target, current + Math.Max(0, spare));

@@ -77,12 +77,15 @@ internal sealed class MemoryMonitor(MemberOptions options, long? limitBytes, ILo
         // Segments take memory only in an in-memory store. Any other store can free memory by flushing values to disk.
         var adjustment = options.InMemory ? store.SegmentBytes : -EstimateFlushableBytes(store);
         _usedBytes = store.NativeBytes + tableBytes + adjustment;
+
+        // History that policies keep is ignored if it is less than the gap between raising and clearing the alarm.
         var isHistoryFreed = isCompacted && retainedBytes < usual - ClearLevelOf(usual);
         _extendedBytes = ComputeExtendedBytes(store, isHistoryFreed, usual, tableBytes);
         _isHigh = Exceeds(usual / 100 * WarningPercent, wasHigh);
         IsShort = _usedBytes >= _extendedBytes && Exceeds(usual, wasShort);
         if (IsShort)
         {
+            // A shortage ends the extension, so that it clears only at the usual level.
             _extendedBytes = 0;
         }
 

@@ -123,6 +123,8 @@ internal sealed class SpaceExecutor(GroupContext context, ILogger logger)
 
         _logged.Add((keys + reason, now + context.Options.Ticks(LogInterval)));
         var remedy = cause.Resource is { } lacking ? SpaceText.RemedyFor(lacking) : "give it what it lacks";
+
+        // The text is the same, but a shortage of quota has its own event id.
         if (cause.Resource == Resource.Quota)
         {
             logger.CompactingForQuota(keys, revision, reason, remedy);

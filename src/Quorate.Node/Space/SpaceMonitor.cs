@@ -192,9 +192,11 @@ internal sealed class SpaceMonitor(
         {
             if (action is SpaceAction.SetAlarm { ClearsItself: false })
             {
+                // This is the quota alarm. Once an operator disarms it, only further puts may raise it again.
                 _hasGrownByPuts = false;
             }
 
+            // A cause without a member is a prefix that exceeds its share, and not a member that is low on memory.
             if (action is SpaceAction.Compact { Cause: { Resource: Resource.Memory } cause }
                 && cause.Member != NodeId.None)
             {

@@ -43,6 +43,8 @@ internal static class SpacePolicy
         var budget = usage.Budget;
         var root = budget.Root;
         List<SpaceAction> actions = [];
+
+        // History may go before its retention ends only if no operator has set that retention.
         if (budget.Limits.CompactsEarly)
         {
             actions.AddRange(usage.Waiting.Select(write => ForWrite(usage, write)).OfType<Compact>());
@@ -92,6 +94,7 @@ internal static class SpacePolicy
             return SpaceVerdict.Wait;
         }
 
+        // The only hope left is an early compaction of the write's own prefix, which these cases rule out.
         if (!budget.Limits.CompactsEarly || account == Unlimited || !CanCompactPrefix(budget))
         {
             return SpaceVerdict.Reject;
@@ -179,6 +182,7 @@ internal static class SpacePolicy
             return CompactEarly(budget, account, amount, cause);
         }
 
+        // The prefix has nothing to free, but the write would fit if other keys gave up history.
         if (Admit(budget, write) == SpaceVerdict.Wait)
         {
             var amount = new HistoryAmount(Least: need, Most: need + (shares.Capacity / StepShare));
@@ -307,6 +311,7 @@ internal static class SpacePolicy
             var isBusy = exceedsLongHistory && budget.Storage.HistoryOf(account) > longHistoryBytes / BusyShare;
             if (!CanCompactPrefix(budget))
             {
+                // At this feature level, only a compaction of all keys can free the prefix's history.
                 overridesPins |= needsPinnedSpace;
             }
             else if (needsPinnedSpace || isBusy)
@@ -318,6 +323,8 @@ internal static class SpacePolicy
 
         var upTo = overridesPins ? pastPins : upToPins;
         var ofAllKeys = ForRetentionOfAllKeys(usage, upTo, excess, longHistoryBytes);
+
+        // Prefixes are compacted once each time that more history expires, and not in every round.
         return usage.IsNewlyExpired ? [ofAllKeys, .. ofPrefixes] : [ofAllKeys];
     }
 

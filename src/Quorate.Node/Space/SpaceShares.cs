@@ -210,6 +210,8 @@ internal sealed class SpaceShares
                 account.Used += sign * (isMemory ? live : root.Usage[at].Bytes);
                 account.Limit = Math.Max(0, account.Limit + (sign * policy.MaxBytes));
                 account.HasLimit = index != Unlimited;
+
+                // History is freeable if the account is not compacted that far yet, and no policy retains it.
                 var canCompact = account.HasLimit && root.Floors.Of(policies.Prefixes[index].Prefix) < reach;
                 if (canCompact && policies.RetentionAt(innermost) == 0)
                 {

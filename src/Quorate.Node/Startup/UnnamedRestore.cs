@@ -27,6 +27,8 @@ internal static class UnnamedRestore
             return;
         }
 
+        // An "assumed" setting is a default. A node that was given a name but no member list, and would start without a
+        // cluster, is meant to be added to one.
         var name = options.NameIsAssumed ? DefaultName : options.Name;
         var waitsToBeAdded = options.StartsUnconfigured && options.InitialClusterIsAssumed && name != DefaultName;
         if (options.SeeksPeers || waitsToBeAdded || options.InitialCluster.Any(other => other.Name != options.Name))

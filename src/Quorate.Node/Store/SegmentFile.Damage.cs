@@ -54,6 +54,8 @@ internal sealed partial class SegmentFile
         }
 
         var faults = EnsureFaults();
+
+        // Each damaged value is recorded for repair once, but only a file's first one is logged.
         if (faults.Find(offset) is null)
         {
             var isFirst = faults.AddValue(offset, new DamagedValue(ValueId.Of(row), name));

@@ -47,6 +47,7 @@ internal sealed partial class SegmentFile(SegmentStore store, ulong id, IFile fi
     {
         if (BlockingReads.AreForbidden)
         {
+            // This thread must not wait for the disk, so it may read only what is already in memory.
             return TryReadResident(offset, target) ? target.Length : throw new BlockingReadException();
         }
 
@@ -73,6 +74,7 @@ internal sealed partial class SegmentFile(SegmentStore store, ulong id, IFile fi
         }
         catch (StorageException)
         {
+            // Return a short read, so that one bad disk block does not cost the values before it.
             return ReadUpToBadBlock(offset, target);
         }
     }

@@ -52,9 +52,11 @@ internal sealed class ValueLinker(CheckpointStore store, Wal wal, LogStore log, 
         {
             if (group.Key is not { } file)
             {
+                // These entries have been trimmed from the log, so their values must be copied.
                 continue;
             }
 
+            // LinksAllValues is for tests: a size of 0 makes every file worth linking.
             var fileBytes = store.StateOptions.LinksAllValues ? 0 : file.Length;
             var isWorthLinking = IsMostOf(group.Sum(static located => located.Value.Length), fileBytes);
             if (isWorthLinking && wal.TryReserveForLink(file))

@@ -37,7 +37,7 @@ internal sealed class SharedPump : IThreadPoolWorkItem
     /// </param>
     public void Signal(bool mayPumpHere)
     {
-        if (TrySignalOwner())
+        if (TrySignalRunningThread())
         {
             return;
         }
@@ -48,6 +48,7 @@ internal sealed class SharedPump : IThreadPoolWorkItem
         }
         else if (Burst.IsOpen)
         {
+            // This thread is handling a socket read or an fsync. One run at the end serves all the work that it posts.
             Burst.Defer(this);
         }
         else
@@ -132,14 +133,15 @@ internal sealed class SharedPump : IThreadPoolWorkItem
                 return true;
             }
 
-            if (TrySignalOwner())
+            if (TrySignalRunningThread())
             {
                 return false;
             }
         }
     }
 
-    private bool TrySignalOwner() => Interlocked.CompareExchange(ref _state, BusyAndSignalled, Busy) != Idle;
+    private bool TrySignalRunningThread() =>
+        Interlocked.CompareExchange(ref _state, BusyAndSignalled, Busy) != Idle;
 
     // Marks the pump as idle. If a signal arrived while it was busy, clears the signal and returns false instead; the
     // caller must then look for more work.

@@ -89,6 +89,7 @@ internal sealed class Ticker(
             return;
         }
 
+        // If the ticker's thread would sleep past the new deadline, wake it. Clearing _sleepsUntil wakes it only once.
         bool oversleeps;
         lock (_gate)
         {

@@ -85,6 +85,7 @@ public sealed class ConflictBook
             _commits += result.Error == ApplyError.None ? 1 : 0;
             if (hasWritten && label.Length > 0)
             {
+                // Remember who wrote this revision, so that a later conflict with it can name the winning transaction.
                 _winners ??= new (Revision, string)[WinnersMax];
                 _winners[result.Revision.Value % WinnersMax] = (result.Revision, label);
             }

@@ -22,7 +22,9 @@ internal sealed class LogWriter : ILogDiskListener, IDisposable
     private readonly NodeMetrics _metrics;
     private readonly ILogDisk _disk;
     private bool _writing;
-    private volatile bool _noSpace;
+
+    // Writes are waiting for the next WAL file or for disk space. Only _wal.NoRoom means that the disk is full.
+    private volatile bool _areWritesBlocked;
     private DiskWrite? _stalled;
     private int _stalledTicks;
     private long _syncs;
@@ -46,13 +48,13 @@ internal sealed class LogWriter : ILogDiskListener, IDisposable
     public long Syncs => Interlocked.Read(ref _syncs);
 
     /// <summary>Whether a write is in progress, or waits for a WAL segment.</summary>
-    public bool IsPending => Volatile.Read(ref _writing) || _noSpace;
+    public bool IsPending => Volatile.Read(ref _writing) || _areWritesBlocked;
 
     /// <summary>The size of the write that is in progress, or 0.</summary>
     public long WritingBytes => Volatile.Read(ref _writing) ? Volatile.Read(ref _submittedBytes) : 0;
 
     /// <summary>Writes are waiting for free disk space: proposals are rejected until there is some.</summary>
-    public bool NoSpace => _noSpace && _wal.NoRoom;
+    public bool NoSpace => _areWritesBlocked && _wal.NoRoom;
 
     /// <summary>Guards the log and the queues of all groups.</summary>
     internal Lock Gate { get; } = new();
@@ -79,7 +81,9 @@ internal sealed class LogWriter : ILogDiskListener, IDisposable
         lock (Gate)
         {
             _wal.Written(write);
-            (_writing, _noSpace, _stalled) = (false, false, null);
+            _writing = false;
+            _areWritesBlocked = false;
+            _stalled = null;
             Interlocked.Increment(ref _syncs);
             _metrics.Synced(write.Records, write.Bytes, _submittedAt);
             foreach (var (group, upTo) in write.HandOvers)
@@ -126,7 +130,7 @@ internal sealed class LogWriter : ILogDiskListener, IDisposable
     {
         lock (Gate)
         {
-            if (_noSpace)
+            if (_areWritesBlocked)
             {
                 TryStart();
             }
@@ -160,8 +164,8 @@ internal sealed class LogWriter : ILogDiskListener, IDisposable
             return;
         }
 
-        _noSpace = !_wal.TryFrame(_batches, out var write);
-        if (!_noSpace)
+        _areWritesBlocked = !_wal.TryFrame(_batches, out var write);
+        if (!_areWritesBlocked)
         {
             Submit(write!);
         }
@@ -184,7 +188,7 @@ internal sealed class LogWriter : ILogDiskListener, IDisposable
             // Reject proposals only if a Raft group has a write waiting for disk space. A leader with a full disk
             // transfers leadership only when such a write is overdue. So if only an idle log's empty frame has failed,
             // the leader must accept a proposal, or it would never start that transfer.
-            _noSpace = _groups.Exists(static group => group.HasWrites);
+            _areWritesBlocked = _groups.Exists(static group => group.HasWrites);
             _stalledTicks++;
             if (_stalledTicks == RetryTicks)
             {

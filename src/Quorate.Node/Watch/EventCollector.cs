@@ -24,6 +24,12 @@ internal sealed class EventCollector(int bytesMax)
     // otherwise force small batches, which cost far more to send.
     private const int DeliveriesPerUnit = 64;
 
+    // One watcher's scan of the log may do the work of this many steps before the other watchers get their turn.
+    private const int LogScanStepsMax = 4;
+
+    // Before its first event, a scan may spend 1/64 of a step on irrelevant changes.
+    private const int InitialAllowanceShare = 64;
+
     private readonly List<Watcher> _matches = [];
 
     /// <summary>The units of work in one step. A unit is one record, or one event for one watcher.</summary>
@@ -88,7 +94,7 @@ internal sealed class EventCollector(int bytesMax)
     /// The watcher. If too few changes are in its key range, the read stops early and sets its <c>IsSparse</c>.
     /// </param>
     /// <param name="budget">Reduced by the work done.</param>
-    /// <returns>The first revision that was not read.</returns>
+    /// <returns>The first revision that was not read, unless the watcher's size limit has overflowed.</returns>
     public long Collect(ChangeReader changes, long last, Watcher watcher, ref int budget)
     {
         var query = watcher.Query;
@@ -96,15 +102,16 @@ internal sealed class EventCollector(int bytesMax)
         var eventsBeforeRevision = 0;
 
         // How many more irrelevant changes may be read before the watcher counts as sparse. Each event adds to it.
-        var allowance = Math.Max(WorkMax / 64, 1);
+        var allowance = Math.Max(WorkMax / InitialAllowanceShare, 1);
         var initialBudget = budget;
         while (changes.MoveNext() && changes.Revision <= last && !watcher.HasOverflowed)
         {
             if (changes.Revision != revision)
             {
-                // Once a limit is reached, stop before the next revision.
+                // Once a limit is reached, stop before the next revision. Only a scan of the log needs a work limit: a
+                // reader that uses the key index was already limited when it was opened.
                 var isBatchFull = watcher.CollectedBytes >= bytesMax || watcher.CollectedDiskReads >= ColdEventsMax;
-                if (isBatchFull || (changes.ReadsLog && initialBudget - budget >= 4 * WorkMax))
+                if (isBatchFull || (changes.ReadsLog && initialBudget - budget >= LogScanStepsMax * WorkMax))
                 {
                     return changes.Revision;
                 }
@@ -135,6 +142,7 @@ internal sealed class EventCollector(int bytesMax)
             }
         }
 
+        // After an overflow, changes remain unread. That is safe, because the watcher is cancelled and never resumes.
         return last + 1;
     }
 }

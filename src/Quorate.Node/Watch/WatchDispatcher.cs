@@ -60,6 +60,8 @@ internal sealed class WatchDispatcher(int batchBytesMax, Action<Watcher> remove,
             _synced.Next = Math.Max(_synced.Next, addedAt + 1);
         }
 
+        // Without a start revision, a watch begins after its creation. OldestAllowed is the compact revision of its
+        // keys at that time.
         watcher.Next = watcher.Query.From > 0 ? watcher.Query.From : addedAt + 1;
         if (watcher.Next < watcher.OldestAllowed)
         {
@@ -87,6 +89,8 @@ internal sealed class WatchDispatcher(int batchBytesMax, Action<Watcher> remove,
     {
         var watcher = loaded.Watcher;
         loaded.IsReady = true;
+
+        // A stream's catch-up reads are limited, so the end of this one may let another of its watchers continue.
         if (loaded.IsCatchUp)
         {
             _queue.EndLoading(watcher.OwnerState);
@@ -378,6 +382,7 @@ internal sealed class WatchDispatcher(int batchBytesMax, Action<Watcher> remove,
 
         for (var start = 0; start < events?.Count;)
         {
+            // Events that exceed the watcher's limit are not split, because offering them only cancels the watcher.
             var end = watcher.HasOverflowed ? events.Count : FindBatchEnd(watcher, events, start);
             var upTo = (end < events.Count ? events[end].Kv.ModRevision.Value : next) - 1;
             var batch = end - start == events.Count ? events : events[start..end];

@@ -79,6 +79,7 @@ public sealed class WatchEvent
     /// </summary>
     internal void LoadFor(Watcher watcher)
     {
+        // Watchers share this event, so another thread may load a value while this one waits for its lock.
         if (_cold is { } cold)
         {
             lock (cold)

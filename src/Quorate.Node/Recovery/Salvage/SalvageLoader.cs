@@ -121,6 +121,8 @@ internal sealed class SalvageLoader(SalvageSource source, StateMachine machine, 
         {
             var row = segment.Read(place);
             var id = VersionId.Of(row.Version);
+
+            // This skips duplicates from an interrupted rewrite, and rows that a damaged index puts out of order.
             if (_last.IsBefore(id) && id.IsBefore(before))
             {
                 _last = id;

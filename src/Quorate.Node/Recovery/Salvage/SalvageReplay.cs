@@ -38,6 +38,7 @@ internal sealed class SalvageReplay(StateMachine machine, SalvageLosses losses) 
 
     void IApplySink.Completed(int ordinal, ApplyResult result) => _error = result.Error;
 
+    // The operations of both branches that may write.
     private static IEnumerable<Command> StepsOf(TxnCommand txn) => txn.Success.Concat(txn.Failure)
         .Select(static Command? (operation) => operation switch
         {
@@ -48,6 +49,8 @@ internal sealed class SalvageReplay(StateMachine machine, SalvageLosses losses) 
         })
         .OfType<Command>();
 
+    // Whether what a command writes is independent of the earlier state. IgnoreValue and IgnoreLease keep a part of the
+    // key's previous version, and Adjusts change existing values.
     private static bool IsUnconditional(Command command) => command switch
     {
         PutCommand put => !put.IgnoreValue && !put.IgnoreLease,
@@ -97,6 +100,7 @@ internal sealed class SalvageReplay(StateMachine machine, SalvageLosses losses) 
             return;
         }
 
+        // Only a readable command shows which keys it writes.
         if (entry.Kind != EntryKind.Command || !CommandCodec.TryRead(entry.Payload.AsMemory(), out var command, out _))
         {
             return;

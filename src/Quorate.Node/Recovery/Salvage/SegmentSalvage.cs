@@ -114,6 +114,8 @@ internal sealed class SegmentSalvage
         return [];
     }
 
+    // Whether the bytes could start an index entry: its leading length fits, and its fields are possible for a delete
+    // or a put. This finds entries where the index's checksum cannot be used.
     private static bool IsWellFormed(ReadOnlySpan<byte> entry)
     {
         if (!SegmentRow.CanRead(entry) || BinaryPrimitives.ReadUInt32LittleEndian(entry) > StateFormat.RowBytesMax)
