@@ -85,6 +85,7 @@ public sealed partial class ClusterConfig
         }
         catch (ArgumentException)
         {
+            // The lists are invalid: for example, an id is 0, is repeated, or is both a voter and a learner.
             return false;
         }
     }

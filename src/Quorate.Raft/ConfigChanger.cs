@@ -32,6 +32,7 @@ internal static class ConfigChanger
 
         foreach (var learner in target.Learners)
         {
+            // Demoting a voter to a learner is not supported.
             if (current.IsVoter(learner))
             {
                 return ConfigRefusal.StillAVoter;

@@ -173,6 +173,8 @@ internal sealed class ProgressTracker
         {
             Measure.Match => peer.Match.Value,
             Measure.HeardAt => peer.HeardAt,
+
+            // A low-latency link counts as 1, so Agreed returns 1 only if a quorum has such links.
             Measure.IsNear => peer.IsFar ? 0UL : 1,
             _ => peer.EchoedRound,
         };

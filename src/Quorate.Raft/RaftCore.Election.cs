@@ -132,6 +132,7 @@ public sealed partial class RaftCore
         }
         else if (!_isTimeoutReported)
         {
+            // The timer stays expired, so each tick tries again. Report the delay only once.
             _isTimeoutReported = true;
             Report(new RaftFact.CampaignPostponed(_hard));
         }
@@ -261,6 +262,8 @@ public sealed partial class RaftCore
     // Thesis 3.6.1: a vote goes only to a log at least as up to date as ours; thesis 3.4: one vote in each term.
     private (bool Granted, string Because) DecideVote(NodeId candidate, Term term, EntryId last)
     {
+        // Only a pre-vote can name a higher term here, and our vote in that term is still free. A candidate that
+        // already has our vote may ask again.
         if (term == _hard.Term && _hard.Vote != candidate)
         {
             if (_hard.Vote != NodeId.None)
@@ -303,7 +306,8 @@ public sealed partial class RaftCore
     }
 
     // Starts an election at once, for a leadership transfer (Raft thesis 3.10). The message has already been verified
-    // to come from the leader of the current term.
+    // to come from the leader of the current term. Unlike MayCampaign, this ignores a reported removal: stopping a
+    // removed member's campaigns is not needed for safety, and here the leader asked for one.
     private void OnTimeoutNow(Message.TimeoutNow order)
     {
         if (!IsVoter)
@@ -318,6 +322,8 @@ public sealed partial class RaftCore
             return;
         }
 
+        // As in TickElection, no campaign starts while a term or vote is being written, so that a slow disk cannot
+        // queue up several; see docs/raft/durability.md.
         if (_writes.DurableHardState != _hard)
         {
             Reject(order, "this member's term is not durable yet");

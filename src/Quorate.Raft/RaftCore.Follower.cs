@@ -34,6 +34,8 @@ public sealed partial class RaftCore
 
         // This append verifies our log only up to `end`. Later entries may be from another leader.
         AdvanceCommit(LogIndex.Min(request.Commit, end));
+
+        // The core keeps only headers. The outcome tells the caller which payloads to store.
         return taken > 0
             ? new StepOutcome(held, request.Entries[held].Id.Index, taken, Term.Zero, null, NodeId.None)
             : StepOutcome.None;
@@ -43,6 +45,7 @@ public sealed partial class RaftCore
     // exceed the leader's. Configs must have exactly one item for each configuration entry, in the same order.
     private static string? FindFault(Message.AppendRequest request)
     {
+        // No real log is this long, and arithmetic on such an index could overflow.
         if (request.Previous.Index.Value > NumberMax)
         {
             return "invalid index";
@@ -155,6 +158,8 @@ public sealed partial class RaftCore
         Invariant.Holds(_role is RoleState.Follower, "a leader never truncates its log (thesis 3.6.1)");
         Report(new RaftFact.LogTruncated(first, _log.LastIndex));
         var configBefore = _log.Config;
+
+        // If this member won and lost leadership since the last Ready, its no-op must not be written any more.
         if (_next.Noop?.Index >= first)
         {
             _next.Noop = null;
@@ -162,6 +167,8 @@ public sealed partial class RaftCore
 
         _log.TruncateFrom(first);
         _writes.TruncateFrom(first);
+
+        // Cancel the pending EntriesAppended event if all of its entries are gone.
         if (_unreportedFrom >= first)
         {
             _unreportedFrom = LogIndex.Zero;

@@ -144,6 +144,7 @@ public sealed partial class RaftCore
     // would do better.
     private void CheckOwnDisk(RoleState.Leader leader)
     {
+        // With `own: 0`, Agreed returns the index that a quorum has persisted without this member.
         var isOnlyOwnDiskStalled = IsOldestWriteOverdue()
             && leader.Peers.Agreed(Measure.Match, own: 0) > _writes.Persisted.Value;
         if (!isOnlyOwnDiskStalled)
@@ -218,7 +219,7 @@ public sealed partial class RaftCore
         var canReplicate = peer.State switch
         {
             // The follower accepted a probing append, so its log matches ours up to the acknowledged index. This holds
-            // even if the append had no entries.
+            // even if the append had no entries. An index below Match is from an older response.
             ProgressState.Probe => acknowledged >= peer.Match,
 
             // The follower has installed the snapshot or otherwise caught up, so our log has its next entry.
@@ -236,7 +237,8 @@ public sealed partial class RaftCore
     private void OnRejected(Progress peer, Message.AppendResponse response)
     {
         // Ignore a rejection for an index that the follower has already acknowledged. While probing, also ignore one
-        // that does not respond to the latest probe.
+        // that does not respond to the latest probe. A peer that waits for a snapshot is sent no appends, so its
+        // rejections are all stale.
         var isStale = peer.State switch
         {
             ProgressState.Probe => response.Index.Next != peer.Next || response.Index <= peer.Match,
@@ -299,9 +301,11 @@ public sealed partial class RaftCore
 
     // Uses a heartbeat response to detect lost appends or a lost acknowledgement, which would otherwise stall
     // replication forever. Only entries sent before that heartbeat can count as lost; later ones may still be in
-    // flight.
+    // flight. `sent` is the last index sent before the heartbeat, and `received` is the last one that the peer had
+    // matched when it responded.
     private void ResendIfStalled(Progress peer, LogIndex sent, LogIndex received)
     {
+        // Give the acknowledgement one heartbeat interval to arrive.
         if (_tick - peer.AwaitingAckSince < (ulong)_options.HeartbeatTicks)
         {
             return;
@@ -309,7 +313,8 @@ public sealed partial class RaftCore
 
         if (peer.State == ProgressState.Probe && sent == peer.Next.Previous)
         {
-            // The peer responded to the heartbeat but not to the probe, which may be lost.
+            // The peer responded to a heartbeat sent at the current probe position, but not to the probe, which may be
+            // lost.
             peer.AllowProbe();
         }
         else if (peer.State == ProgressState.Replicate && peer.Inflights.Count > 0)

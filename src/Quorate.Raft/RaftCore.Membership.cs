@@ -55,11 +55,13 @@ public sealed partial class RaftCore
             return ConfigRefusal.NotReady;
         }
 
+        // Joint consensus is safe only for one change at a time, so the last one must be complete and committed.
         if (_log.Config.IsJoint || _log.Configs[^1].Index > _commit)
         {
             return ConfigRefusal.ChangeUnderWay;
         }
 
+        // A change is a log entry, so a leadership transfer or a full backlog blocks it like any proposal.
         return CheckCanAppend(leader) switch
         {
             null => null,

@@ -162,6 +162,7 @@ public sealed partial class RaftCore
                 return $"proposal {proposal.Id} belongs to another member";
             }
 
+            // Sequence numbers start at 1.
             if (proposal.Id.Sequence == 0 || (i > 0 && proposal.Id.Sequence <= request.Proposals[i - 1].Id.Sequence))
             {
                 return $"proposal {proposal.Id} is out of order";

@@ -8,6 +8,8 @@ public sealed partial class RaftCore
     /// <summary>Asks for a confirmed commit index; the answer comes in <see cref="Ready.Reads"/>.</summary>
     public void ReadIndex(ReadId id)
     {
+        // A leader confirms its queued reads with heartbeats, and a follower asks its leader. Without a leader, no read
+        // can be confirmed.
         var queue = _role switch
         {
             RoleState.Leader leader => leader.Reads,

@@ -89,7 +89,8 @@ public sealed partial class RaftCore
 
         var install = _install?.Snapshot;
 
-        // The snapshot's last entry must have been submitted to the disk, not only appended; see LogWrite.KeepSuffix.
+        // Keep the entries on disk after the snapshot only if its last entry was submitted (handed) to the disk.
+        // Otherwise they may be another leader's entries, which were replaced only in memory.
         var keepsSuffix = install is not null && _writes.Handed >= install.Last.Index;
 
         // `last` is where the log on disk ends after this write, even if the write has no entries.
@@ -130,7 +131,8 @@ public sealed partial class RaftCore
         // The leader may repeat an append while our response is still waiting for an fsync. Do not queue that response
         // twice.
         follower.IsResponseDue = false;
-        if (isNew || follower.AcknowledgedAfter <= _writes.Acknowledged)
+        var isLastResponseSent = follower.AcknowledgedAfter <= _writes.Acknowledged;
+        if (isNew || isLastResponseSent)
         {
             follower.Acknowledged = index;
             follower.AcknowledgedAfter = _writes.IsIdle ? WriteId.None : _writes.Newest;

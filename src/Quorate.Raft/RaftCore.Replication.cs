@@ -101,8 +101,10 @@ public sealed partial class RaftCore
         switch (peer.State)
         {
             case ProgressState.Probe:
+                // It is not known yet where the peer's log matches ours, so try one append at a time.
                 return !peer.IsProbeInFlight;
             case ProgressState.Snapshot:
+                // The entries that the peer needs are trimmed, so it must install a snapshot first.
                 return false;
         }
 

@@ -63,6 +63,7 @@ public sealed partial class RaftCore
 
         foreach (var peer in leader.Peers.Peers)
         {
+            // A peer that is getting a snapshot will need the entries after it.
             var peerLast = peer.State == ProgressState.Snapshot ? peer.PendingSnapshot.Index : peer.Match;
             if (peerLast.Next < _log.First)
             {
@@ -71,6 +72,8 @@ public sealed partial class RaftCore
             }
 
             var bytesBehind = _log.BytesBetween(peerLast, _log.LastIndex);
+
+            // The second comparison is strict, so that a limit of 0 keeps nothing for a disconnected member.
             var isSpared = IsConnected(peer) ? bytesBehind <= bytesMax : bytesBehind < absentBytesMax;
             if (isSpared)
             {
@@ -185,7 +188,8 @@ public sealed partial class RaftCore
         }
 
         // A peer that accepts an earlier offer gets the current snapshot. Otherwise no transfer would start while
-        // snapshots are taken more often than once per round trip.
+        // snapshots are taken more often than once per round trip. An acceptance is thus stale only if the peer has
+        // since reached that entry. Declining an earlier offer proves nothing about the current one.
         var isStale = response.Wanted ? response.Last.Index <= peer.Match : response.Last != peer.PendingSnapshot;
         if (isStale)
         {

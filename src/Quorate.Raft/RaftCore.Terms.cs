@@ -78,6 +78,7 @@ public sealed partial class RaftCore
         return StepOutcome.None;
     }
 
+    // Returns whether the message's term allows handling it. A higher term may make this member a follower first.
     private bool PassesGate(Message message) => message switch
     {
         Message.VoteRequest request => PassesVoteGate(request, request.Transfer),
@@ -102,6 +103,7 @@ public sealed partial class RaftCore
     {
         if (request.Term < _hard.Term)
         {
+            // The rejection gives the stale candidate our term. SendHeld waits until that term is durable.
             SendHeld(new Message.VoteResponse(_self, request.From, _hard.Term, Granted: false));
             return false;
         }
@@ -156,6 +158,7 @@ public sealed partial class RaftCore
             Report(new RaftFact.LeaderFollowed(message.From, _hard.Term));
         }
 
+        // A term has only one leader, so a correct peer never causes this.
         if (LeaderId != message.From)
         {
             Reject(message, $"{LeaderId} leads this term");
@@ -166,7 +169,8 @@ public sealed partial class RaftCore
         return true;
     }
 
-    // Responds with our term, so that a stale leader steps down.
+    // Responds with our term, so that a stale leader steps down. An append response always waits for pending fsyncs
+    // (SendHeld). A heartbeat response need not, because it promises nothing about our disk.
     private void RespondToLowerTerm(Message message)
     {
         switch (message)
@@ -226,6 +230,7 @@ public sealed partial class RaftCore
             _contactAt = led.Peers.Agreed(Measure.HeardAt, own: _tick);
         }
 
+        // A follower's timer keeps running, so that a candidate that cannot win does not delay its campaign.
         if (_role is not RoleState.Follower)
         {
             Report(new RaftFact.SteppedDown(_role.Role, term, because));

@@ -21,6 +21,7 @@ public sealed partial class RaftCore
             return TransferRefusal.LeadsAlready;
         }
 
+        // A leader whose disk is stalled starts a transfer by itself, which is tracked separately.
         if (leader.Transfer is not null || leader.StallTransferStartedAt != 0)
         {
             return TransferRefusal.UnderWay;
@@ -41,7 +42,7 @@ public sealed partial class RaftCore
     /// Starts an election now. If a leader is known, it is asked to transfer leadership to this member. Otherwise this
     /// is a normal campaign, including the pre-vote.
     /// </summary>
-    /// <returns>Null if the election started, otherwise the reason.</returns>
+    /// <returns>Null if the election was started or requested, otherwise the reason.</returns>
     public TransferRefusal? ForceElection()
     {
         if (_role is RoleState.Leader)
@@ -49,6 +50,7 @@ public sealed partial class RaftCore
             return TransferRefusal.LeadsAlready;
         }
 
+        // This also covers a voter that was reported removed, or whose lost log is not restored yet.
         if (!MayCampaign)
         {
             return TransferRefusal.NotAVoter;
@@ -60,6 +62,7 @@ public sealed partial class RaftCore
             return null;
         }
 
+        // No campaign starts while a term or vote is being written, so that a slow disk cannot queue up several.
         if (_writes.DurableHardState != _hard)
         {
             return TransferRefusal.NotDurable;

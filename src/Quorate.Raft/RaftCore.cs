@@ -110,6 +110,8 @@ public sealed partial class RaftCore
         TicksSinceLeader = _role switch
         {
             RoleState.Leader => 0,
+
+            // There has been no contact with a leader since startup.
             _ when _contactAt == 0 => -1,
             _ => (int)(_tick - _contactAt),
         },
@@ -156,6 +158,7 @@ public sealed partial class RaftCore
     {
         if (!_writes.TryAcknowledge(upTo))
         {
+            // These writes were already reported.
             return;
         }
 

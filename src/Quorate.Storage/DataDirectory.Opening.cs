@@ -100,6 +100,8 @@ public sealed partial class DataDirectory
         }
 
         ClaimWalVolume();
+
+        // The identity file holds two copies. If one is damaged, restore it from the other.
         if (_content.Fault is { } fault)
         {
             RewriteIdentity();

@@ -112,6 +112,7 @@ public static class EntryRecord
             return false;
         }
 
+        // The kind is one byte, and the three reserved bytes after it must be zero.
         var kind = BinaryPrimitives.ReadUInt32LittleEndian(source[KindOffset..]);
         if (kind > byte.MaxValue)
         {

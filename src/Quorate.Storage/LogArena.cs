@@ -119,6 +119,8 @@ public sealed class LogArena
         }
 
         _count = kept;
+
+        // Records that replace the removed ones must not count as already submitted to the disk.
         _handed = kept == 0 ? LogIndex.Zero : LogIndex.Min(_handed, first.Previous);
     }
 

@@ -40,7 +40,8 @@ internal sealed class WalPosition(IFileSystem files, string walPath, string snap
         }
         else if (lastHeld == EntryId.Zero)
         {
-            // The member has never lost its log, so the WAL must reach every snapshot that it took itself.
+            // The member has never lost its log, so the WAL must reach every snapshot that it took itself. Mark is the
+            // last entry in the WAL.
             evidence = FindOwnSnapshotAfter(wal.FirstGroup.Mark.Index, hasPosition: saved > 0);
         }
 

@@ -136,6 +136,7 @@ internal sealed class WalVolumes(IFileSystem files, string path) : IDisposable
             }
         }
 
+        // Also lock every volume with a nested generation, because TryRemove may delete old WAL files there.
         var hostVolumes = files.List(path).Where(name => HoldsLaterWal(name) && _disk.DirectoryExists(PathOf(name)));
         foreach (var volume in hostVolumes)
         {
@@ -150,13 +151,17 @@ internal sealed class WalVolumes(IFileSystem files, string path) : IDisposable
                 return owners.Contains(owner);
             }
 
-            // No file names its owner. Accept an unreadable log, or a volume that holds nothing else.
+            // No segment header names an owner. Opening the log reports an unreadable or missing one later, so reject
+            // only a volume that has other content in its place.
             return List(folder).Any(IsLogFile)
                 || List(PathOf(current)).All(name => IsIgnored(name) || name == life.Wal);
         }
     }
 
-    /// <summary>Deletes the WAL of an old generation if it is on a volume. Returns false for any other entry.</summary>
+    /// <summary>
+    /// Deletes the WAL of an old generation from a volume in use. Returns true if the entry is a volume or a link into
+    /// one, even if nothing was deleted: the caller must not remove it as a plain folder.
+    /// </summary>
     public bool TryRemove(string name)
     {
         if (FindHostVolume(name) is { } volume)

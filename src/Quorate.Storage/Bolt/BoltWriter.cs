@@ -68,6 +68,7 @@ public sealed class BoltWriter
             }
         }
 
+        // Finish the last node of each level, from the leaves up. What remains on the top level is the root.
         for (var height = 0; height < levels.Count - 1; height++)
         {
             Add(Place(levels[height].TakeRest(), height), height + 1);

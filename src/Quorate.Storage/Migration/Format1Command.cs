@@ -20,7 +20,8 @@ internal static class Format1Command
     {
         if (command is not [1, var kind, .. var body])
         {
-            // The command is too short or has an unknown version byte. Keep it invalid after the migration.
+            // The command is too short or its first byte is not version 1. Keep it invalid: a lone version byte becomes
+            // a truncated version 2 command, and anything else is unchanged.
             return command is [1] ? [2] : command.ToArray();
         }
 

@@ -86,6 +86,8 @@ internal readonly record struct Format1Frame
             Records = (int)U32(bytes[100..]),
             RecordsChecksum = U32(bytes[108..]),
         };
+
+        // The padding must fit in the segment too.
         return frame.Size <= bytes.Length ? frame : null;
     }
 

@@ -134,6 +134,8 @@ internal sealed class Format1Log : IDisposable
             {
                 _replay.Take(image, frame.Part, frame.Offset + Format1Frame.HeaderBytes);
                 _end = new ChainEnd(frame.Number, frame.Hash);
+
+                // The same number with another hash is a different frame.
                 if (slot.Number == _end.Number && slot != _end)
                 {
                     throw new DamageException(
@@ -143,6 +145,8 @@ internal sealed class Format1Log : IDisposable
                 at = frame.End;
                 path = segment.File.Path;
                 position = at;
+
+                // The log continues, so a torn write in an earlier segment was not its end.
                 torn = null;
             }
 
@@ -214,6 +218,8 @@ internal sealed class Format1Log : IDisposable
                 continue;
             }
 
+            // With n as the last valid frame, n+2 was written only after n+1 was synced, and an intact n+1 here must
+            // have followed a different n. Only an incomplete n+1 can be a torn write.
             if (frame.Number > _end.Number + 1 || frame.IsIntact(image))
             {
                 return (frame, -1);

@@ -41,6 +41,7 @@ internal sealed record SalvageSource(
         var current = ReadIdentity(files, Path.Join(path, IdentityFile.Name));
         if (current is { IsFormat1: true })
         {
+            // Salvage cannot parse format 1, so it reads a converted copy.
             return Open(MigrateInMemory(disk, path), path);
         }
 
@@ -50,6 +51,8 @@ internal sealed record SalvageSource(
             ?? throw new IdentityException(path, generation is null
                 ? $"{path} is not a data directory: it has no valid identity file and no WAL."
                 : $"{path} has no generation {generation}.");
+
+        // Salvage does not need the peers file. It is read only to report damage.
         if (names.Contains(life.Peers))
         {
             var peers = Path.Join(path, life.Peers);
@@ -58,6 +61,7 @@ internal sealed record SalvageSource(
 
         return new SalvageSource(files, path, life, identity, content?.LastHeld ?? EntryId.Zero)
         {
+            // If a cluster has renamed the member, Alias is its original name.
             NodeName = content?.Identity is { Alias: { Length: > 0 } alias } ? alias : content?.Identity.Name,
             Retained = [.. kept.Where(other => other != life).Select(static other => other.Number)],
         };

@@ -172,6 +172,7 @@ internal sealed class WalSalvage
             }
             else if (fact is StorageFact.WalPrefixSkipped { MayBeStale: true })
             {
+                // The skipped segments may only be old files that a copy of the directory left behind.
                 Notes.Add($"{fact}");
             }
             else if (fact is StorageFact.WalPrefixSkipped skipped)
@@ -180,7 +181,7 @@ internal sealed class WalSalvage
             }
         }
 
-        // This stays set if the check throws.
+        // Require throws if the WAL is older than the rest of the data directory. The flag then stays set.
         _isOutdated = true;
         position.Require(recovery, _source.LastHeld);
         _isOutdated = false;
@@ -259,14 +260,18 @@ internal sealed class WalSalvage
 
     // Whether frames after `last` may have been lost: the bytes where the next frame belongs are missing or unreadable.
     // `durable` is the frame number that the WAL separately recorded as synced.
-    // - If it is above the number of `last`, the caller already handles the loss.
+    // - If it is above the number of `last`, the caller handles the loss up to that frame, which explains unreadable
+    //   bytes after `last`. A truncated or missing segment may have held even later frames.
     // - If it is equal, the node went idle after `last`, so a missing next WAL segment does not indicate a loss.
     // - If it is below, a missing segment id is no evidence either: a full disk makes the WAL delete prepared segments.
+    // - If it is null, the slots file is unreadable, so nothing rules out a loss.
     private bool MayHaveLostFramesAfter(SalvagedFrame last, ulong? durable)
     {
         var id = last.Header.Segment;
         var number = last.Header.Number;
         var next = last.Header.Offset + FrameHeader.SizeOf(1, last.Header.RecordBytes, FrameHeader.BlockMax);
+
+        // Without a later segment, this is (0, null), which counts as neither truncated nor missing.
         var following = _segments.Find(one => one.Id > id);
         var isNextHeaderCutOff = TruncatedAt(last) < next + last.Header.Bytes;
         if (isNextHeaderCutOff)

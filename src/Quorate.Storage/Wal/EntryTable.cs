@@ -76,6 +76,7 @@ internal sealed class EntryTable
             Install(marker);
         }
 
+        // A frame without entries never truncates the log, so its base must be the last entry.
         if (!hasEntries)
         {
             return frameBase == Last ? null : $"the frame expects the log to end at {frameBase}, but it ends at {Last}";

@@ -102,11 +102,14 @@ public sealed class GroupLog
                 return mark;
             }
 
+            // The entries after a snapshot survive only if the log contains the snapshot's last entry.
             var keepsLogEnd = marker.KeepSuffix && ContainsEntry(marker.Metadata.Last);
             return keepsLogEnd ? mark : marker.Metadata.Last;
         }
 
         var index = batch.Headers[0].Id.Index.Previous;
+
+        // The snapshot is installed by this same frame, so the store may not have its last entry.
         if (index == snapshot?.Index)
         {
             return snapshot.Value;

@@ -138,6 +138,8 @@ internal sealed class LogSegments(List<WalSegment> segments, FactList facts)
         {
             var keepsNoSpares = IsErasing || segments.Exists(static segment => !segment.IsReusable);
             var sparesKept = keepsNoSpares ? 0 : spares;
+
+            // Segments are sorted oldest first. If the one at this position is unneeded, more than sparesKept are.
             var hasSurplus = segments.Count > sparesKept && segments[sparesKept].Id < OldestNeeded();
             if (!hasSurplus)
             {

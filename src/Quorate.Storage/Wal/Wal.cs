@@ -422,6 +422,9 @@ public sealed class Wal : IDisposable
         {
             Header = header,
             Parts = _parts,
+
+            // Naming the frame in the slots file lets recovery detect its loss, but costs a second fsync. Ordinary
+            // writes therefore skip it.
             Slot = doubled || isSeal ? _slots.Next(StateWithFrame()) : null,
         };
         write = new DiskWrite(_segment.File, header.Start, _builder.Build(header))

@@ -72,6 +72,8 @@ internal sealed partial class WalRecovery
             if (frame.Number > _end.Number + 1 && mayBeCovered)
             {
                 // Frames are missing. Restart the replay here; RequireSkippedIsCovered checks later that this is safe.
+                // A gap that ends exactly at the start of a segment may not be damage: the earlier segments may be old
+                // files, such as rsync leaves without --delete.
                 var mayBeStale = beginsSegment && tail.Number == frame.Number && _readError is null;
                 _skipped.Add(new StorageFact.WalPrefixSkipped(MissingFrame(tail.Proof), mayBeStale));
                 _replay = new WalReplay();
@@ -85,7 +87,8 @@ internal sealed partial class WalRecovery
             }
             else if (!beginsSegment || frame.Number != _end.Number + 1 || frame.PreviousHash != _end.Hash)
             {
-                // An unbroken chain may pass over segments that were never used. Anything else is another history.
+                // Without a gap to skip, the frame must continue the hash chain at the start of a later segment, which
+                // means that the segments between were never used. This one does not.
                 return false;
             }
 

@@ -70,6 +70,7 @@ internal sealed partial class WalRecovery(IFileSystem files, string directory, L
         var hasSlots = names.Contains(StateSlots.Name);
         if (_segments.Count == 0 && !hasSlots)
         {
+            // No log has been created yet.
             return;
         }
 
@@ -376,6 +377,8 @@ internal sealed partial class WalRecovery(IFileSystem files, string directory, L
             var image = i == _current ? _image! : Load(i);
             var path = image.Segment.File.Path;
             var finding = image.SearchTail(i == _current ? _position : image.Segment.FirstFrame, _end);
+
+            // Proof is the offset of a later frame, and Torn that of a partial write. Each is -1 if there is none.
             if (finding.Proof >= 0)
             {
                 return new Tail(TailKind.LaterFrame, path, finding.Proof, finding.ProofNumber);
@@ -425,6 +428,7 @@ internal sealed partial class WalRecovery(IFileSystem files, string directory, L
         var isDurable = slots.Newest.Number == _end.Number || IsOnDisk(image, frame.Header);
         foreach (var group in _replay.Groups)
         {
+            // Pass the parts that may not be on disk, so that the group does not count their entries as durable.
             group.PostponeSync(isDurable ? [] : frame.Header.Parts.Span);
         }
 

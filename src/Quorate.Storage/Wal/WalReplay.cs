@@ -170,6 +170,7 @@ internal sealed class GroupReplay(GroupId id)
     // Replays the entry record at an offset, and returns its length.
     private int AddEntry(SegmentImage image, int at)
     {
+        // The checksums were verified when the frame was found, so only the kind can be wrong.
         if (!EntryRecord.TryRead(image.Bytes[at..], out var header, out var payload))
         {
             throw Damage(image, at, "a record has an unknown kind");

@@ -107,7 +107,7 @@ internal static class SegmentHeader
     public const int Bytes = 512;
 
     // The two segment format versions differ only in block size.
-    private const uint SmallBlocks = 2;
+    private const uint SmallBlocksVersion = 2;
     private const uint Version = 3;
     private const int ChecksumOffset = 72;
 
@@ -157,7 +157,7 @@ internal static class SegmentHeader
         }
 
         var version = BinaryPrimitives.ReadUInt32LittleEndian(bytes[8..]);
-        if (version != SmallBlocks)
+        if (version != SmallBlocksVersion)
         {
             FormatVersion.Require(version, Version, path, "log");
         }
@@ -170,7 +170,7 @@ internal static class SegmentHeader
         CheckOwner(bytes, path, identity);
         CheckPlace(bytes, fileLength, path, id);
         var kind = BinaryPrimitives.ReadUInt32LittleEndian(bytes[12..]);
-        var block = version == SmallBlocks ? FrameHeader.BlockMin : FrameHeader.BlockMax;
+        var block = version == SmallBlocksVersion ? FrameHeader.BlockMin : FrameHeader.BlockMax;
         return new SegmentForm(block, Recycled: kind == RecycledKind) { IsLinkable = kind == LinkableKind };
     }
 
@@ -180,7 +180,7 @@ internal static class SegmentHeader
             ? (LogIdentity.Read(bytes[32..]), BinaryPrimitives.ReadInt64LittleEndian(bytes[24..]))
             : null;
 
-    private static uint VersionOf(int block) => block == FrameHeader.BlockMax ? Version : SmallBlocks;
+    private static uint VersionOf(int block) => block == FrameHeader.BlockMax ? Version : SmallBlocksVersion;
 
     private static void CheckOwner(ReadOnlySpan<byte> bytes, string path, LogIdentity identity)
     {
