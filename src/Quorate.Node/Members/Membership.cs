@@ -412,7 +412,7 @@ internal sealed class Membership
             return NodeState.Removed;
         }
 
-        if (!_bootstrap.IsOver || _isCorrupt)
+        if (!_bootstrap.IsOver)
         {
             return NodeState.FirstStart;
         }

@@ -53,8 +53,8 @@ export function assess({ self, members, leader, alarms }) {
   }
 
   if (tolerates < 0) return danger('No quorum', `${up} of ${voters} voters reachable, ${needed} needed`);
-  if (!leader) return danger('No leader', 'writes wait until an election succeeds');
   if (alarms.some(({ alarm }) => alarm === 'CORRUPT')) return danger('Alarm', 'data corruption was detected');
+  if (!leader) return danger('No leader', 'writes wait until an election succeeds');
   if (alarms.length > 0) return danger('Alarm', 'out of space, so puts are rejected');
   if (down.length > 0) {
     const who = down.length === 1 ? `${down[0].label} is` : `${down.length} members are`;

@@ -127,6 +127,30 @@ public sealed class CorruptionTests
     }
 
     [Fact]
+    public void Corrupt_member_is_not_taken_for_an_empty_node_that_another_cluster_may_add()
+    {
+        using var cluster = WithKeys(1);
+        var node = cluster.Leader;
+        cluster.Write(node, "fresh");
+        cluster.Tick(1100);
+        MemoryRot.Strike(node.Member.OpenView(), "fresh");
+        cluster.Until(() => node.Host.Status.IsCorrupt, Minute);
+        var other = cluster.Add(2, new StartMember("n2", [TestCluster.UrlOf(2)]));
+        other.Start();
+        cluster.Until(() => other.Leads && !other.Member.Core.IsChanging);
+        cluster.Tick(100);
+
+        var added = cluster.Change(other, new MemberChange.Add("", [node.Url], StaysLearner: false));
+        cluster.Tick(500);
+        node.Stop();
+        node.Start();
+        cluster.Tick(500);
+
+        Assert.True(node.Holds("fresh"));
+        Assert.Equal(ChangeRefusal.HasData, added.Refused);
+    }
+
+    [Fact]
     public void Corrupt_member_writes_no_snapshot_and_does_not_campaign()
     {
         using var cluster = WithKeys(1);
