@@ -23,6 +23,58 @@ public sealed class BufferTests
     }
 
     [Fact]
+    public void Output_buffer_reuses_its_large_arrays_after_a_trim()
+    {
+        var output = new OutputBuffer(bytesMax: 1 << 20, OutputBuffer.CreatePool());
+        var frame = new byte[16 << 10];
+        SendAndTrim();
+        var before = GC.GetAllocatedBytesForCurrentThread();
+
+        SendAndTrim();
+
+        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, frame.Length);
+        Assert.Equal(0, output.Capacity);
+
+        void SendAndTrim()
+        {
+            for (var i = 0; i < 9; i++)
+            {
+                Assert.True(output.TryAdd(frame));
+            }
+
+            output.Sent(output.Next().Length);
+            output.Trim();
+        }
+    }
+
+    [Fact]
+    public void Output_buffers_that_share_a_pool_send_only_their_own_bytes()
+    {
+        var random = new Random(1);
+        var pool = OutputBuffer.CreatePool();
+        var connections = Enumerable.Range(0, 12)
+            .Select(_ => (Output: new OutputBuffer(bytesMax: 300_000, pool), Unsent: new List<byte>())).ToArray();
+        for (var step = 0; step < 10_000; step++)
+        {
+            var (output, unsent) = connections[random.Next(connections.Length)];
+            var sending = output.Next();
+            for (var writes = random.Next(3); writes > 0; writes--)
+            {
+                var bytes = new byte[random.Next(1 << random.Next(20))];
+                Array.Fill(bytes, (byte)step);
+                unsent.AddRange(output.TryAdd(bytes) ? bytes : []);
+            }
+
+            var sent = Math.Min(sending.Length, random.Next(200_000));
+            Assert.True(sending.Span[..sent].SequenceEqual(unsent[..sent].ToArray()));
+            unsent.RemoveRange(0, sent);
+            output.Sent(sent);
+            output.Trim();
+            Assert.Equal(unsent.Count, output.Length);
+        }
+    }
+
+    [Fact]
     public void Input_buffer_grows_only_up_to_its_size_limit()
     {
         var input = new InputBuffer(bytesMax: InputBuffer.FirstBytes * 3);

@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Buffers.Binary;
 using System.Runtime.CompilerServices;
 using System.Text;
@@ -11,7 +12,11 @@ internal sealed class FrameWriter
     // keeps sending requests without reading the responses reaches it.
     private const int BytesMax = 16 << 20;
 
-    public OutputBuffer Buffer { get; } = new(BytesMax);
+    // A connection trims its buffer every second. Without a pool, its next long response would allocate on the large
+    // object heap again, which causes full garbage collections.
+    private static readonly ArrayPool<byte> Pool = OutputBuffer.CreatePool();
+
+    public OutputBuffer Buffer { get; } = new(BytesMax, Pool);
 
     /// <summary>Whether a write has exceeded the buffer's limit. All later writes are dropped.</summary>
     public bool HasOverflowed { get; private set; }

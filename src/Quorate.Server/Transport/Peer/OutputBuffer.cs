@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Runtime.CompilerServices;
 using Quorate.Raft;
 
@@ -7,9 +8,17 @@ namespace Quorate.Server;
 /// A double buffer for output: while one half is being sent, the other collects the bytes for the next write. Not
 /// thread-safe. Invariant: the two halves together never exceed the limit.
 /// </summary>
-internal sealed class OutputBuffer(int bytesMax)
+/// <param name="bytesMax">The limit.</param>
+/// <param name="pool">From <see cref="CreatePool"/>, for a buffer that is trimmed often; otherwise null.</param>
+internal sealed class OutputBuffer(int bytesMax, ArrayPool<byte>? pool = null)
 {
     private const int KeptBytesMax = 1024 * 1024;
+
+    // With these limits a pool holds less than 4 MiB, which matters because no memory budget covers it.
+    private const int PooledBytesMin = 16 << 10;
+    private const int PooledBytesMax = 256 << 10;
+    private const int PooledArraysPerSize = 8;
+
     private byte[] _gathering = [];
     private byte[] _sending = [];
     private int _gathered;
@@ -22,12 +31,18 @@ internal sealed class OutputBuffer(int bytesMax)
     /// <summary>The total capacity of the buffer being filled and the buffer being sent.</summary>
     public long Capacity => (long)_gathering.Length + _sending.Length;
 
+    /// <summary>Creates a pool that several buffers can share.</summary>
+    public static ArrayPool<byte> CreatePool() => ArrayPool<byte>.Create(PooledBytesMax, PooledArraysPerSize);
+
     /// <summary>Frees the buffer's memory if no bytes are waiting to be sent.</summary>
     public void Trim()
     {
         if (Length == 0)
         {
-            (_gathering, _sending, _toSend, _sent) = ([], [], 0, 0);
+            Release(ref _gathering);
+            Release(ref _sending);
+            _toSend = 0;
+            _sent = 0;
         }
     }
 
@@ -56,7 +71,7 @@ internal sealed class OutputBuffer(int bytesMax)
         var needed = _gathered + count;
         if (needed > _gathering.Length)
         {
-            Array.Resize(ref _gathering, (int)Math.Min(bytesMax, Math.Max(needed, 2L * _gathering.Length)));
+            Grow(needed);
         }
 
         added = _gathering.AsSpan(_gathered, count);
@@ -84,4 +99,21 @@ internal sealed class OutputBuffer(int bytesMax)
     }
 
     private static byte[] Kept(byte[] memory) => memory.Length <= KeptBytesMax ? memory : [];
+
+    private void Grow(int needed)
+    {
+        var length = (int)Math.Min(bytesMax, Math.Max(needed, 2L * _gathering.Length));
+        var larger = PoolFor(length)?.Rent(length) ?? new byte[length];
+        _gathering.AsSpan(0, _gathered).CopyTo(larger);
+        Release(ref _gathering);
+        _gathering = larger;
+    }
+
+    private void Release(ref byte[] half)
+    {
+        PoolFor(half.Length)?.Return(half);
+        half = [];
+    }
+
+    private ArrayPool<byte>? PoolFor(int length) => length is >= PooledBytesMin and <= PooledBytesMax ? pool : null;
 }
