@@ -34,6 +34,16 @@ internal sealed partial class DirectWriter(SafeFileHandle file) : IDisposable
         _ => null,
     };
 
+    /// <summary>Allocates zeroed memory that is aligned, and can therefore be written without a copy.</summary>
+    public static unsafe Memory<byte> AllocatePages(int length)
+    {
+        var space = GC.AllocateArray<byte>(length + PageBytes, pinned: true);
+        fixed (byte* address = space)
+        {
+            return space.AsMemory(BytesToNextPage(address), length);
+        }
+    }
+
     /// <summary>
     /// Writes the buffers consecutively. Returns false if they are not whole pages or direct I/O is unavailable; the
     /// caller must then write them normally.
@@ -47,10 +57,9 @@ internal sealed partial class DirectWriter(SafeFileHandle file) : IDisposable
             return false;
         }
 
-        var rented = ArrayPool<byte>.Shared.Rent(length + PageBytes);
         try
         {
-            Write(direct, offset, buffers, rented);
+            Write(direct, offset, buffers, length);
             return true;
         }
         catch (IOException fault) when (fault.HResult == InvalidArgument)
@@ -59,10 +68,6 @@ internal sealed partial class DirectWriter(SafeFileHandle file) : IDisposable
             FallbackReason = $"a write with O_DIRECT failed: {Marshal.GetPInvokeErrorMessage(InvalidArgument)}";
             Volatile.Write(ref _isRejected, true);
             return false;
-        }
-        finally
-        {
-            ArrayPool<byte>.Shared.Return(rented);
         }
     }
 
@@ -80,7 +85,7 @@ internal sealed partial class DirectWriter(SafeFileHandle file) : IDisposable
         var space = new byte[length + PageBytes];
         fixed (byte* address = space)
         {
-            var pages = space.AsSpan(PageBytes - (int)((nuint)address % PageBytes), length);
+            var pages = space.AsSpan(BytesToNextPage(address), length);
             try
             {
                 return RandomAccess.Read(direct, pages, offset - skipped) >= skipped + target.Length
@@ -103,12 +108,41 @@ internal sealed partial class DirectWriter(SafeFileHandle file) : IDisposable
         }
     }
 
+    private static unsafe int BytesToNextPage(byte* address) => PageBytes - (int)((nuint)address % PageBytes);
+
     private static unsafe void Write(
+        SafeFileHandle direct, long offset, IReadOnlyList<ReadOnlyMemory<byte>> buffers, int length)
+    {
+        if (buffers is [var only])
+        {
+            fixed (byte* address = only.Span)
+            {
+                var isAligned = (nuint)address % PageBytes == 0;
+                if (isAligned)
+                {
+                    RandomAccess.Write(direct, only.Span, offset);
+                    return;
+                }
+            }
+        }
+
+        var rented = ArrayPool<byte>.Shared.Rent(length + PageBytes);
+        try
+        {
+            WriteAlignedCopy(direct, offset, buffers, rented);
+        }
+        finally
+        {
+            ArrayPool<byte>.Shared.Return(rented);
+        }
+    }
+
+    private static unsafe void WriteAlignedCopy(
         SafeFileHandle direct, long offset, IReadOnlyList<ReadOnlyMemory<byte>> buffers, byte[] space)
     {
         fixed (byte* address = space)
         {
-            var pages = space.AsSpan(PageBytes - (int)((nuint)address % PageBytes));
+            var pages = space.AsSpan(BytesToNextPage(address));
             var length = 0;
             foreach (var buffer in buffers)
             {

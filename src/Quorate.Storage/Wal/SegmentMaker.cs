@@ -7,7 +7,9 @@ namespace Quorate.Storage;
 /// </summary>
 internal sealed class SegmentMaker : IDisposable
 {
-    private static readonly byte[] Zeros = new byte[256 * 1024];
+    // Unaligned zeros would be copied to a large array, which is pinned during each write. That would keep the garbage
+    // collection after startup from freeing the WAL recovery buffers, which lie before it in the heap.
+    private static readonly ReadOnlyMemory<byte> Zeros = DirectWriter.AllocatePages(256 * 1024);
 
     private readonly WalOptions _options;
     private readonly IFileSystem _files;
@@ -315,7 +317,7 @@ internal sealed class SegmentMaker : IDisposable
                 var piece = Math.Min(Zeros.Length, end - _zeroed);
 
                 // This overload of Write bypasses the page cache, as the later WAL writes to this file do.
-                file.Write(_zeroed, [Zeros.AsMemory(0, piece)]);
+                file.Write(_zeroed, [Zeros[..piece]]);
                 _zeroed += piece;
             }
 

@@ -33,6 +33,21 @@ public sealed class DirectWriterTests : IDisposable
     }
 
     [Fact]
+    public void Aligned_memory_is_written_without_a_copy()
+    {
+        // This is more than any other test writes at once, so the array pool has no array for a copy.
+        var pages = DirectWriter.AllocatePages(32 << 20);
+        new Random(1).NextBytes(pages.Span[^Page..]);
+        using var file = new RealFileSystem().Create(PathOfFile);
+        var before = GC.GetAllocatedBytesForCurrentThread();
+
+        file.Write(Page, [pages]);
+
+        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, pages.Length / 2);
+        Assert.True(File.ReadAllBytes(PathOfFile).AsSpan(Page).SequenceEqual(pages.Span));
+    }
+
+    [Fact]
     public void Direct_write_goes_to_the_open_file_even_after_it_is_renamed()
     {
         using var handle = Create();
