@@ -5,9 +5,7 @@ namespace Quorate.Checks;
 /// <summary>The release that <see cref="Upgrade"/> starts from. It is built from the git history, once.</summary>
 internal static class PreviousRelease
 {
-    /// <summary>The highest feature level that it supports.</summary>
-    public const int FeatureLevel = 8;
-
+    // The latest release with a lower feature level than this build's, so that the check also raises the level.
     private const string Commit = "03e9629b6a0482d837b8dcd15ded6159c987320a";
     private static readonly string Folder = Path.Combine(Checkout.Root, "artifacts", "releases", Commit[..8]);
 

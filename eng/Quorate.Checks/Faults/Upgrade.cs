@@ -20,6 +20,7 @@ internal sealed class Upgrade(CheckContext context) : ICheck
     private readonly ConcurrentDictionary<string, string> _expected = [];
     private readonly ConcurrentDictionary<long, bool> _leased = [];
     private GrpcChannel[] _channels = [];
+    private int _oldLevel;
 
     private enum Release
     {
@@ -73,7 +74,7 @@ internal sealed class Upgrade(CheckContext context) : ICheck
 
     private void Start(ClusterNode node, Release release)
     {
-        string[] hold = release == Release.Held ? ["--max-feature-level", $"{PreviousRelease.FeatureLevel}"] : [];
+        string[] hold = release == Release.Held ? ["--max-feature-level", $"{_oldLevel}"] : [];
         node.Build = release == Release.Old ? _old ?? PreviousRelease.Build : context.Build;
         _cluster.Flags = ["--snapshot-count", "1000", .. context.StableLeaderFlags, .. hold];
         _cluster.Start(node);
@@ -93,19 +94,29 @@ internal sealed class Upgrade(CheckContext context) : ICheck
 
     private Step ExpectLevel(string state) => new($"expect a {state} feature level", async () =>
     {
-        using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
         foreach (var node in _cluster.Nodes)
         {
             await Cluster.WaitAsync($"{state} feature level on {node.Name}", Patience, async () =>
             {
-                using var status = JsonDocument.Parse(await http.GetStringAsync(new Uri($"{node.Url}/status")));
-                var level = status.RootElement.GetProperty("featureLevel");
-                var wanted = state == "held" ? PreviousRelease.FeatureLevel : level.GetProperty("supported").GetInt32();
-                return level.GetProperty("state").ValueEquals(state)
-                    && level.GetProperty("current").GetInt32() == wanted;
+                var level = await ReadLevelAsync(node);
+
+                // There is nothing to hold if both releases support the same level.
+                var isHeld = state == "held" && _oldLevel < level.Supported;
+                return (level.State, level.Current) == (isHeld ? ("held", _oldLevel) : ("finalized", level.Supported));
             });
         }
     });
+
+    private static async Task<(string? State, int Current, int Supported)> ReadLevelAsync(ClusterNode node)
+    {
+        using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
+        using var status = JsonDocument.Parse(await http.GetStringAsync(new Uri($"{node.Url}/status")));
+        var level = status.RootElement.GetProperty("featureLevel");
+        return (
+            level.GetProperty("state").GetString(),
+            level.GetProperty("current").GetInt32(),
+            level.GetProperty("supported").GetInt32());
+    }
 
     private async Task StartOldAsync()
     {
@@ -119,7 +130,8 @@ internal sealed class Upgrade(CheckContext context) : ICheck
             Start(node, Release.Old);
         }
 
-        await _cluster.WaitForLeaderAsync(Patience);
+        var leader = await _cluster.WaitForLeaderAsync(Patience);
+        _oldLevel = (await ReadLevelAsync(leader)).Supported;
 
         // Cap the reconnect backoff, which otherwise keeps growing while a node is down.
         var reconnect = new GrpcChannelOptions { MaxReconnectBackoff = TimeSpan.FromSeconds(1) };
