@@ -62,7 +62,7 @@ publish() {
 }
 
 need_native() {
-  exclusively release reuse publish "$native" "$native.dbg" -- "${product[@]}" eng/package.cs
+  exclusively release reuse publish "$native" "$native.dbg" -- "${product[@]}" eng/package.cs eng/method-order.txt
 }
 
 need_launcher() {

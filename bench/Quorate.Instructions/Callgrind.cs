@@ -7,15 +7,16 @@ namespace Quorate.Instructions;
 /// <summary>Runs nodes under callgrind and controls their counters. It keeps its files in the given folder.</summary>
 internal sealed class Callgrind(string folder)
 {
+    /// <summary>Without it, the runtime would reserve more address space than valgrind allows.</summary>
+    public const string HeapLimit = "DOTNET_GCHeapHardLimit=80000000";
+
     private static readonly string[] Variables =
     [
         // The number of threads must not depend on the machine, and waiting threads must not spin.
         "DOTNET_PROCESSOR_COUNT=2", "DOTNET_ThreadPool_UnfairSemaphoreSpinLimit=0", "DOTNET_Lock_SpinCount=0",
 
-        // Collections are rare with 256 MiB for generation 0, and run on the allocating thread. Without a limit on the
-        // heap, the runtime would reserve more address space than valgrind allows.
-        "DOTNET_GCgen0size=10000000", "DOTNET_GCGen0MaxBudget=10000000", "DOTNET_gcConcurrent=0",
-        "DOTNET_GCHeapHardLimit=80000000",
+        // Collections are rare with 256 MiB for generation 0, and run on the allocating thread.
+        "DOTNET_GCgen0size=10000000", "DOTNET_GCGen0MaxBudget=10000000", "DOTNET_gcConcurrent=0", HeapLimit,
 
         // Callgrind counts each byte of "rep movsb" and "rep stosb" as an instruction, so glibc must not use them.
         "GLIBC_TUNABLES=glibc.cpu.x86_rep_movsb_threshold=0x40000000:glibc.cpu.x86_rep_stosb_threshold=0x40000000",
@@ -30,15 +31,25 @@ internal sealed class Callgrind(string folder)
 
     private string VgdbPrefix => $"--vgdb-prefix={folder}/vgdb";
 
+    /// <summary>
+    /// Copies an executable, links the copy to a file that has only its symbols, and returns that file. Valgrind 3.19
+    /// fails on the compiler's debug sections.
+    /// </summary>
+    public static async Task<string> CopyWithSymbolsAsync(string executable, string copy)
+    {
+        var symbolFile = $"{copy}.symbols";
+        await Checkout.RunAsync("objcopy", "--remove-section=.gnu_debuglink", executable, copy);
+        await Checkout.RunAsync("objcopy", "--strip-debug", $"{executable}.dbg", symbolFile);
+        await Checkout.RunAsync("objcopy", $"--add-gnu-debuglink={symbolFile}", copy);
+        return symbolFile;
+    }
+
     /// <summary>Returns a build that runs a native executable under callgrind, at first without counting.</summary>
     public async Task<Build> PrepareAsync(string executable)
     {
-        // Valgrind 3.19 fails on the compiler's debug sections. Link a copy to a file that has only the symbols.
-        var (copy, library) = (Executable, Path.Combine(folder, "slow-clock.so"));
-        await Checkout.RunAsync("objcopy", "--remove-section=.gnu_debuglink", executable, copy);
-        await Checkout.RunAsync("objcopy", "--strip-debug", $"{executable}.dbg", $"{copy}.symbols");
-        await Checkout.RunAsync("objcopy", $"--add-gnu-debuglink={copy}.symbols", copy);
-        var symbols = (await Checkout.RunAsync("nm", $"{copy}.symbols")).Split('\n');
+        var library = Path.Combine(folder, "slow-clock.so");
+        var symbolFile = await CopyWithSymbolsAsync(executable, Executable);
+        var symbols = (await Checkout.RunAsync("nm", symbolFile)).Split('\n');
         _allocationCounters = [FindCounter("total_alloc_bytes_soh"), FindCounter("total_alloc_bytes_uoh")];
         await Checkout.RunAsync(
             "gcc", "-O2", "-Wall", "-shared", "-fPIC", "-o", library, "bench/Quorate.Instructions/slow-clock.c");
@@ -49,7 +60,7 @@ internal sealed class Callgrind(string folder)
             $"--callgrind-out-file={folder}/profile.%p",
 
             // Leave out the allocator's slow path, which clears memory and collects garbage. The order matters.
-            "--toggle-collect=WKS::GCHeap::Alloc(*", "--collect-atstart=yes", copy, "serve",
+            "--toggle-collect=WKS::GCHeap::Alloc(*", "--collect-atstart=yes", Executable, "serve",
         ]);
 
         long FindCounter(string name) =>

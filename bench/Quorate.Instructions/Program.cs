@@ -11,6 +11,7 @@ var help = $"""
       --build PATH     the executable, with quorate.dbg next to it: {published}
       --profiles DIR   keep the profiles for callgrind_annotate, such as put-3 (the leader's) and put-3.follower1
       --keep           record the counts of all workloads instead of comparing them
+      --method-order   count nothing, and record the methods that a node runs in {MethodOrder.OrderFile}
 
     Workloads, by request and number of nodes:
       {string.Join("\n  ", Workload.All.Select(each => each.Name).Chunk(6).Select(names => string.Join(' ', names)))}
@@ -25,7 +26,7 @@ if (args.Contains("--help"))
 
 string executable, profiles;
 string[] only;
-bool keep;
+bool keep, recordsOrder;
 try
 {
     var arguments = new Arguments(args);
@@ -33,10 +34,12 @@ try
     executable = Path.GetFullPath(arguments.Text("--build", published));
     profiles = arguments.Text("--profiles", "");
     keep = arguments.Switch("--keep");
+    recordsOrder = arguments.Switch("--method-order");
     arguments.RefuseOthers();
     var unknown = only.Except(Workload.All.Select(workload => workload.Name)).FirstOrDefault();
     var error = unknown is not null ? $"Unknown workload {unknown}."
         : keep && only.Length > 0 ? "--keep records all workloads, so it cannot be combined with --only."
+        : recordsOrder && (keep || only.Length > 0 || profiles.Length > 0) ? "--method-order accepts only --build."
         : !File.Exists(executable) ? $"{executable} does not exist."
         : !File.Exists($"{executable}.dbg") ? $"The symbols are missing: {executable}.dbg does not exist."
         : null;
@@ -59,6 +62,13 @@ var report = new Report("instructions", keep);
 Dictionary<Workload, long> counts = [];
 try
 {
+    if (recordsOrder)
+    {
+        await new MethodOrder(folder).RecordAsync(executable);
+        Directory.Delete(folder, recursive: true);
+        return 0;
+    }
+
     await WriteHeaderAsync();
     var build = await callgrind.PrepareAsync(executable);
     var certificates = await new Certificates(Build.At(executable), Path.Combine(folder, "certificates")).IssueAsync();
