@@ -50,9 +50,9 @@ internal sealed class RetryPolicy(
         ICallFault fault, Endpoint failed, bool hasWriteId, CancellationToken cancellationToken)
     {
         // ExplainAsync can contact the failed endpoint to find out whether it expects TLS. Skip that probe if the call
-        // is idempotent and can move on to an untried endpoint.
-        var mayProbe = !isIdempotent || _failures + 1 >= endpoints.Count;
-        fault = await failed.ExplainAsync(fault, mayProbe, Left, cancellationToken).ConfigureAwait(false);
+        // is idempotent and can move on to an untried endpoint. For a write, a TLS fault proves that it had no effect.
+        var mayProbePlaintext = !isIdempotent || _failures + 1 >= endpoints.Count;
+        fault = await failed.ExplainAsync(fault, mayProbePlaintext, Left, cancellationToken).ConfigureAwait(false);
         _tlsFaultsInRow = fault is TlsFault ? _tlsFaultsInRow + 1 : 0;
 
         // Fail over even if this call will not be retried, so that the next call avoids an unresponsive endpoint.

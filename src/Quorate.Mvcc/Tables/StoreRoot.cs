@@ -72,12 +72,15 @@ internal sealed record StoreRoot
         var old = Floors;
         var highest = new Revision(targets.Values.Max());
 
-        // Give each key a range of its own, [key, key + "\0"), and raise the floors of only those ranges.
+        // Give each key a range of its own, [key, key + "\0"), and raise the floors of only those ranges. The time
+        // of a raised floor is unknown (0). The other ranges keep the time of the range that they were split from.
         var bounds = keys.SelectMany(static key => (byte[][])[key.Start, [.. key.Start, 0]]);
         var ranges = old.SplitAt(bounds).Select(
             start => targets.TryGetValue(start, out var floor) && floor > old.Of(start)
                 ? new FloorRange(start, floor, UnixMs: 0)
                 : new FloorRange(start, old.Of(start), old.FindHighest(start, [])?.UnixMs ?? 0));
+
+        // No floor may exceed the compact revision, so that rises too. LastCompaction counts only ordinary compactions.
         var compact = highest > CompactRevision ? highest : CompactRevision;
         var floors = Tables.Floors.WithRanges(ranges, LastCompaction, compact);
         return floors.IsTooLarge

@@ -77,7 +77,7 @@ internal sealed class StoreQuota(IHostedMember member, TenantSpace tenants, long
 
         // The state machine would reject this write because of the NOSPACE alarm, so reject it before it takes WAL
         // space. A write with a request id is exempt: it may be a retry, and must then get its original result from the
-        // state machine.
+        // state machine. A retry that has only a write id is rejected here, so its outcome stays unknown.
         if (view.Alarms.StopsPuts && options.RequestId.IsEmpty && HasSelfClearingAlarm(view.Alarms))
         {
             return new(WriteFit.Shortage);

@@ -46,7 +46,7 @@ internal sealed class WatchReader : IWatchConsumer, IDisposable
     /// <summary>If the watch ended because its history was compacted, the compact revision.</summary>
     public Revision? CompactedAt { get; private set; }
 
-    /// <summary>Whether the watch ended because one revision does not fit in the memory budget.</summary>
+    /// <summary>Whether the watch ended because the events of one batch exceeded the memory budget.</summary>
     public bool HasOverflowed => _watcher.HasOverflowed;
 
     /// <summary>
@@ -113,7 +113,7 @@ internal sealed class WatchReader : IWatchConsumer, IDisposable
     /// <inheritdoc/>
     public bool TryTake(Watcher watcher, IReadOnlyList<WatchEvent> changes, Revision upTo)
     {
-        // One revision exceeded the memory budget, so the events are incomplete and the watch must end. Returning false
+        // The batch exceeded the memory budget, so its events are incomplete and the watch must end. Returning false
         // would only pause it until there is space in the buffer.
         if (watcher.HasOverflowed)
         {
