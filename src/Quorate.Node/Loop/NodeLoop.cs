@@ -243,6 +243,7 @@ internal sealed partial class NodeLoop
             _context.Metrics.FrameDropped();
             if (PeerFrame.KindOf(body) == PeerFrameKind.HeartbeatRequest)
             {
+                // A member that is out of service learns from this that the others still have a leader.
                 _health.StallDetector.OnHeartbeatIgnored();
             }
         }

@@ -65,7 +65,7 @@ internal sealed class MemberReconciler
 
     /// <summary>
     /// Returns the next configuration to propose, or null. Within one heartbeat interval, it returns another one only
-    /// if the Raft core rejected the previous one.
+    /// if the Raft core rejected the previous one, or a node has responded to a probe.
     /// </summary>
     public ConfigProposal? NextProposal()
     {

@@ -262,14 +262,15 @@ internal sealed class WalSalvage
     // `durable` is the frame number that the WAL separately recorded as synced.
     // - If it is above the number of `last`, the caller handles the loss up to that frame, which explains unreadable
     //   bytes after `last`. A truncated or missing segment may have held even later frames.
-    // - If it is equal, the node went idle after `last`, so a missing next WAL segment does not indicate a loss.
+    // - If it is equal, `last` was written when the node went idle or changed its term or vote. It is then assumed to
+    //   end the log, even if the next segment is truncated or missing.
     // - If it is below, a missing segment id is no evidence either: a full disk makes the WAL delete prepared segments.
     // - If it is null, the slots file is unreadable, so nothing rules out a loss.
     private bool MayHaveLostFramesAfter(SalvagedFrame last, ulong? durable)
     {
         var id = last.Header.Segment;
         var number = last.Header.Number;
-        var next = last.Header.Offset + FrameHeader.SizeOf(1, last.Header.RecordBytes, FrameHeader.BlockMax);
+        var next = last.Header.Offset + FrameHeader.SizeOf(parts: 1, last.Header.RecordBytes, FrameHeader.BlockMax);
 
         // Without a later segment, this is (0, null), which counts as neither truncated nor missing.
         var following = _segments.Find(one => one.Id > id);
@@ -285,8 +286,8 @@ internal sealed class WalSalvage
             return true;
         }
 
-        var wentIdle = durable == number;
-        if (!wentIdle && following.TruncatedAt is not null)
+        var isAssumedEnd = durable == number;
+        if (!isAssumedEnd && following.TruncatedAt is not null)
         {
             return true;
         }
