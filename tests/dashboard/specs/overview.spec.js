@@ -70,6 +70,23 @@ test('an alarm shows a command that clears it', async ({ page, cluster }) => {
   }
 });
 
+test('a corrupt member without a leader shows the alarm, and no advice that erases it', async ({ page, cluster }) => {
+  await page.addInitScript(() => {
+    const { parse } = JSON;
+    const corrupt = (event) => ({
+      ...event,
+      members: event.members.map((member) => ({ ...member, leader: false })),
+      alarms: [{ alarm: 'CORRUPT', memberId: event.self.memberId }],
+    });
+    JSON.parse = (text) => parse(text, (_, value) => (value?.self?.nodeState ? corrupt(value) : value));
+  });
+  await open(page, cluster.nodes[0]);
+
+  await expect(verdict(page)).toHaveText('Alarm: data corruption was detected');
+  await expect(page.getByText('Keep its data directory').first()).toBeVisible();
+  await expect(page.getByText('member replace')).toHaveCount(0);
+});
+
 test('a stalled member is named with its cause, and does not count as up', async ({ page, cluster }) => {
   // The test cluster has no link that can be broken, so the report is added to each status that the page receives.
   await page.addInitScript(() => {

@@ -55,10 +55,9 @@ function noSpaceNotice({ members, self }, memberId) {
 function corruptNotice({ members }, memberId) {
   const member = members.find(({ id }) => id === memberId);
   if (member) {
-    return notice('danger', `CORRUPT alarm: the data of ${member.label} differs from the majority's`,
-      h('p', {}, 'The member reloads its data from the leader, which clears the alarm. Check its memory and disk. If '
-        + 'the alarm stays, reset its data directory and replace it:'),
-      command(`${quorate()} member replace ${shellQuote(member.label)} --peer-urls ${shellQuote(member.peerUrls[0])}`),
+    return notice('danger', `CORRUPT alarm: the data of ${member.label} is corrupt`,
+      h('p', {}, 'If the other members have a quorum, it reloads its data from them, which clears the alarm. Check its '
+        + 'memory and disk. If the alarm stays, restart it. Keep its data directory, which may be the only copy.'),
       h('p', {}, 'If the alarm was raised by hand, disarm it instead:'),
       command(`${quorate()} alarm disarm`));
   }
