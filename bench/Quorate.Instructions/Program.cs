@@ -11,7 +11,7 @@ var help = $"""
       --build PATH     the executable, with quorate.dbg next to it: {published}
       --profiles DIR   keep the profiles for callgrind_annotate, such as put-3 (the leader's) and put-3.follower1
       --keep           record the counts of all workloads instead of comparing them
-      --method-order   count nothing, and record the methods that a node runs in {MethodOrder.OrderFile}
+      --method-order   record the methods that a node uses in {MethodOrder.OrderFile}, instead of counting
 
     Workloads, by request and number of nodes:
       {string.Join("\n  ", Workload.All.Select(each => each.Name).Chunk(6).Select(names => string.Join(' ', names)))}

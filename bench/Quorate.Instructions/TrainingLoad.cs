@@ -27,7 +27,7 @@ internal sealed class TrainingLoad(GrpcChannel channel, Metadata? headers, strin
 
     private CallOptions Options => new(headers, DateTime.UtcNow + CountedCluster.Timeout);
 
-    /// <summary>Runs a client at each member. On a secure cluster, a user who has logged in follows.</summary>
+    /// <summary>Runs a client at each member. On a secure cluster, then runs one as a logged-in user.</summary>
     public static async Task RunAsync(Cluster cluster)
     {
         await Task.WhenAll(cluster.Nodes.Select(async node =>
