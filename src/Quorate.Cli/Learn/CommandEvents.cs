@@ -18,7 +18,7 @@ internal static class CommandEvents
                 "recovery", Sentence("starts", "start"),
                 "A node starts as a follower, with the term, vote and log from its disk. It learns from a leader which "
                 + "entries are committed.",
-                "BeginWaiting", "durability"),
+                "StartFirstElectionTimer", "durability"),
             "pause" => new(
                 "fault", Sentence("freezes", "freeze"),
                 "A paused process, like a frozen virtual machine, handles no messages and notices no time passing.",
@@ -45,7 +45,7 @@ internal static class CommandEvents
             "heal" => new(
                 "recovery", words.Length == 0 ? "The network is healed." : $"The network is healed: {Links()}.",
                 "Lost messages stay lost. The next heartbeat shows the leader what it must send again.",
-                "ReviveIfStalled", "probing"),
+                "ResendIfStalled", "probing"),
             "drop" => Messages("dropped", "Raft retries: heartbeats reveal lost appends, and timeouts lost votes."),
             "delay" => Messages(
                 $"delayed by {Scenario.DelayTicks} ticks", "A delay can slow Raft down, but it cannot break safety."),
