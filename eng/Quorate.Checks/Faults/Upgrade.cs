@@ -99,10 +99,8 @@ internal sealed class Upgrade(CheckContext context) : ICheck
             await Cluster.WaitAsync($"{state} feature level on {node.Name}", Patience, async () =>
             {
                 var level = await ReadLevelAsync(node);
-
-                // There is nothing to hold if both releases support the same level.
-                var isHeld = state == "held" && _oldLevel < level.Supported;
-                return (level.State, level.Current) == (isHeld ? ("held", _oldLevel) : ("finalized", level.Supported));
+                var wanted = state == "held" ? _oldLevel : level.Supported;
+                return level.State == state && level.Current == wanted;
             });
         }
     });
