@@ -14,12 +14,13 @@ internal sealed class Footprint(Settings settings, Report report)
     private const long LimitBytes = 1L << 30;
     private const int WatchersMax = 15_000, WatchersPerStep = 50;
 
+    // Each put adds a version, so a run of a fixed duration would leave the faster system with more to hold.
+    private const int PutCount = 60_000;
+
     private readonly List<(string What, string Value)> _figures = [];
     private long _errors;
 
     private TimeSpan Window => TimeSpan.FromSeconds(10 * settings.Seconds);
-
-    private int PutSeconds => 5 * settings.Seconds;
 
     /// <summary>Measures and prints. Returns false if requests failed.</summary>
     public async Task<bool> MeasureAsync()
@@ -35,9 +36,9 @@ internal sealed class Footprint(Settings settings, Report report)
 
         Directory.Delete(folder, recursive: true);
         report.Line($"Figures are the mean of the three members. Idle periods last {Window.TotalSeconds} s. The "
-            + "idle members have served puts, gets and a scrape of their metrics. Puts "
-            + $"overwrite the 1,000 keys for {PutSeconds} s with 64 in flight; each adds a version, so the faster "
-            + "system holds more. Each watcher has its own mutual TLS connection to a single node, until one is "
+            + "idle members have served puts, gets and a scrape of their metrics. "
+            + $"Then {PutCount:N0} puts overwrite the 1,000 keys, with 64 in flight and without compaction. "
+            + "Each watcher has its own mutual TLS connection to a single node, until one is "
             + $"rejected, the node has 1 GiB resident, or {WatchersMax:N0} are open. File reads are the bytes that "
             + "read calls return: they include a little socket traffic, and no mapped files.");
         report.Line();
@@ -86,7 +87,7 @@ internal sealed class Footprint(Settings settings, Report report)
         _figures.Add(("resident memory, idle with 1,000 keys, MiB", $"{MeanMebibytes(side):F0}"));
         _figures.Add(("anonymous memory, idle with 1,000 keys, MiB", $"{MeanAnonymousMebibytes(side):F0}"));
 
-        var run = side.RunAsync(Workload.Puts with { Options = "--mix put=100" }, PutSeconds);
+        var run = side.RunAsync(Workload.Puts with { Options = $"--mix put=100 --count {PutCount}" }, settings.Seconds);
         var (peak, anonymousPeak) = (0.0, 0.0);
         while (await Task.WhenAny(run, Task.Delay(100)) != run)
         {
