@@ -11,8 +11,10 @@ namespace Quorate.Hosts.Tests;
 [Collection("Processes")]
 public sealed class AspireTests(ITestOutputHelper output) : IDisposable
 {
+    private static readonly TimeSpan AppHostTimeout = TimeSpan.FromMinutes(3);
+
     private readonly TempFolder _folder = new();
-    private readonly CancellationTokenSource _limit = new(TimeSpan.FromMinutes(3));
+    private readonly CancellationTokenSource _limit = new();
 
     [FactNeeding(Needs.Linux)]
     [Trait("Tier", "System")]
@@ -128,6 +130,8 @@ public sealed class AspireTests(ITestOutputHelper output) : IDisposable
 
     private IDistributedApplicationTestingBuilder CreateBuilder()
     {
+        // The timeout restarts for each app host. On a busy machine, one can take more than a minute to start and stop.
+        _limit.CancelAfter(AppHostTimeout);
         var ports = Ports.Take(20);
         return DistributedApplicationTestingBuilder.Create(
             "ASPIRE_DASHBOARD_TELEMETRY_OPTOUT=true", "ASPIRE_VERSION_CHECK_DISABLED=true",
