@@ -121,7 +121,9 @@ internal sealed class MemoryMonitor(MemberOptions options, long? limitBytes, ILo
     private static long ClearLevelOf(long threshold) => threshold / 100 * ReliefPercent;
 
     // Estimates how much memory a checkpoint will free. A checkpoint frees unflushed values but not their keys. The
-    // estimate assumes that values make up the same share of the unflushed bytes as of the whole store.
+    // estimate assumes that values make up the same share of the unflushed bytes as of the whole store. It is too
+    // low for a burst of large values in a store of many keys. Small members depend on that: at a limit of 256 MiB or
+    // less, they may not have room for both their keys and BurstBytesMax.
     private static long EstimateFlushableBytes(StateMachineStats store)
     {
         var unflushed = store.UnflushedBytes;
