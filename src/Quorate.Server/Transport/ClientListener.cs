@@ -300,7 +300,12 @@ internal sealed class ClientListener : IHttpApplication<HttpContext>, IDisposabl
             connection.Features[type] ??= feature;
         }
 
+        var input = connection.Transport.Input;
         await RunKestrelAsync(connection, admission, http1);
+        if (connection.Features.GetRequiredFeature<RejectionWriter>().HasRejected)
+        {
+            await client.DiscardAsync(input);
+        }
     }
 
     private async Task ServeHttp1OverTlsAsync(

@@ -1,3 +1,4 @@
+using System.IO.Pipelines;
 using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
@@ -147,7 +148,7 @@ internal sealed class ClientSocket : DefaultConnectionContext
     public async Task CloseAsync()
     {
         var roundTrip = MeasureRoundTrip();
-        using var atLast = new CancellationTokenSource((10 * Moment) + (4 * roundTrip));
+        using var atLast = new CancellationTokenSource(LingerMax(roundTrip));
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(atLast.Token);
         try
         {
@@ -170,6 +171,32 @@ internal sealed class ClientSocket : DefaultConnectionContext
         Socket.Dispose();
     }
 
+    /// <summary>
+    /// Discards input until the client stops sending, like <see cref="CloseAsync"/>, for a socket that Kestrel reads
+    /// and closes.
+    /// </summary>
+    public async Task DiscardAsync(PipeReader input)
+    {
+        var roundTrip = MeasureRoundTrip();
+        using var atLast = new CancellationTokenSource(LingerMax(roundTrip));
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(atLast.Token);
+        try
+        {
+            ReadResult read;
+            do
+            {
+                limit.CancelAfter(Moment + roundTrip);
+                read = await input.ReadAsync(limit.Token);
+                input.AdvanceTo(read.Buffer.End);
+            }
+            while (!read.IsCompleted);
+        }
+        catch (Exception fault) when (IsGone(fault))
+        {
+            // The grace period is over, or the client has disconnected.
+        }
+    }
+
     /// <inheritdoc/>
     public override void Abort(ConnectionAbortedException abortReason) => Socket.Dispose();
 
@@ -188,6 +215,8 @@ internal sealed class ClientSocket : DefaultConnectionContext
     // Sends TLS close_notify. On some platforms ShutdownAsync may throw instead of returning a failed task. This async
     // wrapper turns both cases into a failed task.
     private async Task NotifyCloseAsync() => await (Tls?.ShutdownAsync() ?? Task.CompletedTask);
+
+    private static TimeSpan LingerMax(TimeSpan roundTrip) => (10 * Moment) + (4 * roundTrip);
 
     private static bool IsGone(Exception fault) =>
         fault is OperationCanceledException or SocketException or ObjectDisposedException or IOException;

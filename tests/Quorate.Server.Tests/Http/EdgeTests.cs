@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.Sockets;
 using Quorate.Node;
 using Quorate.Raft;
 using Quorate.Server.Api.Http;
@@ -207,6 +208,21 @@ public sealed class EdgeTests
         Assert.Contains("too_large", line, StringComparison.Ordinal);
         Assert.StartsWith("HTTP/1.1 431 ", header, StringComparison.Ordinal);
         Assert.StartsWith("HTTP/1.1 404 ", fits, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Rejected_client_can_finish_sending_its_request()
+    {
+        await using var api = await ApiUnderTest.StartAsync();
+        using var client = new TcpClient { SendBufferSize = 16 * 1024 };
+        await client.ConnectAsync(IPAddress.Loopback, api.Client.BaseAddress!.Port);
+        var stream = client.GetStream();
+
+        // This is more than the sockets can buffer, so it fails if the server stops reading.
+        await stream.WriteAsync(System.Text.Encoding.ASCII.GetBytes("GET /key/" + new string('a', 400_000)));
+
+        using var reader = new StreamReader(stream);
+        Assert.StartsWith("HTTP/1.1 414 ", await reader.ReadToEndAsync(), StringComparison.Ordinal);
     }
 
     [Fact]

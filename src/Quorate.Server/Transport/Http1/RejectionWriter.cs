@@ -18,10 +18,12 @@ internal sealed class RejectionWriter(PipeWriter inner, Func<int, byte[]> bodyOf
     private const int HeadBytesMax = 512;
     private const int StatusAt = 9;
     private Memory<byte> _memory;
-    private bool _rejected;
 
     /// <summary>Whether the current output is a response from our API, rather than a rejection from Kestrel.</summary>
     public bool IsOurs { get; set; }
+
+    /// <summary>Whether Kestrel has rejected a request. The rest of that request is unread.</summary>
+    public bool HasRejected { get; private set; }
 
     /// <summary>How often the output was flushed. This stops growing while a client does not read.</summary>
     public int Flushes { get; private set; }
@@ -60,12 +62,12 @@ internal sealed class RejectionWriter(PipeWriter inner, Func<int, byte[]> bodyOf
         {
             inner.Advance(bytes);
         }
-        else if (!_rejected && TryStatus(_memory.Span[..bytes], out var status))
+        else if (!HasRejected && TryStatus(_memory.Span[..bytes], out var status))
         {
-            _rejected = true;
+            HasRejected = true;
             Reject(status, ReasonOf(_memory.Span[..bytes]));
         }
-        else if (!_rejected)
+        else if (!HasRejected)
         {
             inner.Advance(bytes);
         }
