@@ -1,5 +1,10 @@
+using Google.Protobuf;
+using Grpc.Core;
+using Grpc.Net.Client;
 using Quorate.Load;
+using Quorate.Protocol;
 using Quorate.TestKit;
+using Cluster = Quorate.TestKit.Cluster;
 
 namespace Quorate.Instructions;
 
@@ -55,6 +60,9 @@ internal sealed class CountedCluster(Cluster cluster, Callgrind callgrind) : IAs
     {
         using var client = await ConnectAsync(workload.ValueBytes);
 
+        using var channel = cluster.OpenChannel(Leader);
+        var watching = workload.IsWatched ? await StartWatchAsync(channel) : Task.CompletedTask;
+
         // The prime stride visits each key once, out of order.
         var batches = Enumerable.Range(0, Keys).Select(i => ((int)workload.Kind * Keys) + (i * 1999 % Keys))
             .Select(key => new Operation(workload.Kind, key, _revisions[key])).Chunk(BatchClient.BatchSize).ToArray();
@@ -63,6 +71,7 @@ internal sealed class CountedCluster(Cluster cluster, Callgrind callgrind) : IAs
         var allocatedBefore = cluster.Nodes.Sum(callgrind.ReadAllocatedBytes);
         await Task.WhenAll(cluster.Nodes.Select(callgrind.ZeroAsync));
         await SendAsync(client, batches[WarmUpBatches..]);
+        await watching.WaitAsync(Timeout);
         var counts = await Task.WhenAll(cluster.Nodes.OrderBy(node => node != Leader).Select((node, i) =>
             callgrind.DumpAsync(node, Path.Combine(profiles, workload.Name + (i == 0 ? "" : $".follower{i}")))));
         var allocated = cluster.Nodes.Sum(callgrind.ReadAllocatedBytes) - allocatedBefore;
@@ -72,6 +81,24 @@ internal sealed class CountedCluster(Cluster cluster, Callgrind callgrind) : IAs
     }
 
     public ValueTask DisposeAsync() => _http.DisposeAsync();
+
+    // Watches all keys. The inner task completes when each put of a workload has been received.
+    private static async Task<Task> StartWatchAsync(GrpcChannel channel)
+    {
+        var all = ByteString.CopyFrom(0);
+        var call = new Watch.WatchClient(channel).Watch();
+        await call.RequestStream.WriteAsync(new() { CreateRequest = new() { Key = all, RangeEnd = all } });
+        await call.ResponseStream.MoveNext();
+        return ReceiveAsync();
+
+        async Task ReceiveAsync()
+        {
+            for (var events = 0; events < Keys; events += call.ResponseStream.Current.Events.Count)
+            {
+                await call.ResponseStream.MoveNext();
+            }
+        }
+    }
 
     private async Task<bool> TryElectAsync()
     {

@@ -72,9 +72,9 @@ try
     await WriteHeaderAsync();
     var build = await callgrind.PrepareAsync(executable);
     var certificates = await new Certificates(Build.At(executable), Path.Combine(folder, "certificates")).IssueAsync();
-    foreach (var group in workloads.GroupBy(workload => (workload.Nodes, workload.IsSecure)))
+    foreach (var group in workloads.GroupBy(workload => (workload.Nodes, workload.IsSecure, workload.IsWatched)))
     {
-        var (nodes, isSecure) = group.Key;
+        var (nodes, isSecure, _) = group.Key;
         await using var cluster = new Cluster(
             Path.Combine(folder, group.First().Name), Ports.TakeRow(30), nodes, build, isSecure ? certificates : null);
 
