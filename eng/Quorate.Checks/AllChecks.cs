@@ -43,6 +43,7 @@ internal sealed class AllChecks(CheckContext context) : ICheck
     private string[][] VariantsOf(Command command) => command.Name switch
     {
         "upgrade" when _old.Length > 0 => [["--old", _old]],
+        "ordinary" => [[], ["--seed", context.IsShort ? "1" : $"{Day}", "--seeds", context.IsShort ? "1" : "30"]],
         "rot" => [["--lone"], ["--cluster"]],
         "full-disk" => [[], ["--leader"]],
         "standby" when Needs.FindEtcdProgram("etcd") is { } etcd => [[], ["--etcd", etcd]],

@@ -1,13 +1,15 @@
 namespace Quorate.Checks;
 
 /// <summary>
-/// Checks that a healthy cluster stays quiet under everyday work; see <see cref="OrdinaryRun"/>. With <c>--old</c>, an
-/// earlier release does the same work for comparison, and its problems do not fail the check.
+/// Checks that a healthy cluster stays quiet under everyday work: one fixed case (<see cref="OrdinaryRun"/>), or those
+/// that seeds pick (<see cref="DrawnRun"/>). With <c>--old</c>, an earlier release does the same work for comparison,
+/// and its problems do not fail the check.
 /// </summary>
 internal sealed class Ordinary(CheckContext context) : ICheck
 {
     private readonly int _rounds = context.Number("--rounds", 5, whenShort: 1);
     private readonly string _old = context.Text("--old", "");
+    private readonly int _firstSeed = context.Number("--seed", 0), _seeds = context.Number("--seeds", 1);
 
     public async Task<string?> FindSkipReasonAsync() =>
         await Prerequisites.CommandAsync([.. SlowNetwork.Unshare, "true"], "needs Linux namespaces and ip.")
@@ -20,16 +22,35 @@ internal sealed class Ordinary(CheckContext context) : ICheck
             return await context.RerunUnderAsync(SlowNetwork.Unshare);
         }
 
-        await OrdinaryMachines.CreateNamesAsync(context.Folder);
-        List<OrdinaryRun> runs = [new(context, "new", context.Build, _rounds)];
-        if (_old.Length > 0)
+        if (_firstSeed == 0)
         {
-            runs.Add(new(context, "old", Build.At(_old), _rounds));
+            await OrdinaryMachines.CreateNamesAsync(context.Folder);
+            return await CompareAsync((name, build) => new OrdinaryRun(context, name, build, _rounds));
         }
 
-        foreach (var run in runs)
+        List<int> failed = [];
+        foreach (var drawn in Enumerable.Range(_firstSeed, _seeds).Select(static seed => new DrawnCase(seed)))
         {
-            await run.RunAsync();
+            Console.WriteLine($"\nSeed {drawn.Seed}: {drawn}");
+            if (!await CompareAsync((name, build) => new DrawnRun(context, name, build, drawn)))
+            {
+                failed.Add(drawn.Seed);
+            }
+        }
+
+        Console.WriteLine($"\nFailed seeds: {(failed is [] ? "none" : string.Join(", ", failed))}");
+        return failed is [];
+    }
+
+    private async Task<bool> CompareAsync(Func<string, Build, IOrdinaryRun> create)
+    {
+        (string Name, Build Build)[] builds =
+            _old.Length > 0 ? [("new", context.Build), ("old", Build.At(_old))] : [("new", context.Build)];
+        List<IOrdinaryRun> runs = [];
+        foreach (var (name, build) in builds)
+        {
+            runs.Add(create(name, build));
+            await runs[^1].RunAsync();
         }
 
         PrintRow("", runs.Select(static run => run.Name));

@@ -36,12 +36,16 @@ internal static class OrdinaryMachines
             node.ListenClientUrl = $"http://0.0.0.0:{node.ClientPort}";
             node.PeerUrl = $"http://{IPv4Of(index + 1)}:{peerPort}";
             node.AdvertisedUrl = $"http://{NameOf(index + 1)}:{node.ClientPort}";
-            node.Build = new(["env", $"DOTNET_GCTotalPhysicalMemory={MemoryBytes:x}", .. node.Build.Command]);
-
-            var diskMiB = SmallestDiskMiB << (2 * (Count - 1 - index));
-            Directory.CreateDirectory(node.Data);
-            await Checkout.RunAsync("mount", "-t", "tmpfs", "-o", $"size={diskMiB}m,mode=700", "tmpfs", node.Data);
+            await LimitAsync(node, MemoryBytes, diskMiB: SmallestDiskMiB << (2 * (Count - 1 - index)));
         }
+    }
+
+    /// <summary>Tells a node its memory limit, which nothing enforces, and gives it a disk in memory.</summary>
+    public static async Task LimitAsync(ClusterNode node, long memoryBytes, int diskMiB)
+    {
+        node.Build = new(["env", $"DOTNET_GCTotalPhysicalMemory={memoryBytes:x}", .. node.Build.Command]);
+        Directory.CreateDirectory(node.Data);
+        await Checkout.RunAsync("mount", "-t", "tmpfs", "-o", $"size={diskMiB}m,mode=700", "tmpfs", node.Data);
     }
 
     /// <summary>Kills the nodes and frees their disks.</summary>

@@ -7,7 +7,7 @@ namespace Quorate.Checks;
 /// Overwrites keys on one build until the quota, the memory and the smallest disk have each been reached several times,
 /// beside an application, a backup and a standby. Outside a rolling restart, every error and warning is a problem.
 /// </summary>
-internal sealed class OrdinaryRun(CheckContext context, string name, Build build, int rounds)
+internal sealed class OrdinaryRun(CheckContext context, string name, Build build, int rounds) : IOrdinaryRun
 {
     private const int QuotaMiB = 96, CompactionsMin = 3, Writers = 4, LargeValueBytes = 100_000, LongKeyBytes = 7000;
     private const int BytesPerSecond = 24 << 20, LongKeysMiB = 128;

@@ -53,11 +53,14 @@ public sealed class MemoryLimit : IDisposable
     }
 
     /// <summary>A process's anonymous memory in bytes, resident or swapped out; 0 once it has exited.</summary>
-    public static long AnonymousBytes(Process process)
+    public static long AnonymousBytes(Process process) => process.HasExited ? 0 : AnonymousBytes(process.Id);
+
+    /// <inheritdoc cref="AnonymousBytes(Process)"/>
+    public static long AnonymousBytes(int pid)
     {
         try
         {
-            return process.HasExited ? 0 : 1024 * Sum($"/proc/{process.Id}/status", "RssAnon:", "VmSwap:");
+            return 1024 * Sum($"/proc/{pid}/status", "RssAnon:", "VmSwap:");
         }
         catch (IOException)
         {

@@ -1,0 +1,69 @@
+namespace Quorate.Checks;
+
+/// <summary>How the backup of a <see cref="DrawnCase"/> is read.</summary>
+internal enum BackupPace
+{
+    None,
+    Fast,
+
+    /// <summary>Its reader stops until the burst is over. The member may abort such a backup.</summary>
+    Stalled,
+}
+
+/// <summary>The machines and the work that a seed picks. The live data fits, so every write must succeed.</summary>
+internal sealed record DrawnCase
+{
+    // A burst that is larger waits for the memory budget of requests, which has a time limit of its own.
+    private const int BurstBytesInFlightMax = 24_000_000;
+
+    public DrawnCase(int seed)
+    {
+        var random = new Random(seed);
+        Seed = seed;
+        MemoryMiB = Pick(128, 128, 192, 256, 512);
+        DiskMiB = [.. Enumerable.Range(0, OrdinaryMachines.Count).Select(_ => Pick(768, 1536, 4096))];
+        KeysPercent = Pick(10, 40, 65);
+        KeyBytes = Pick(16, 200);
+        ValueBytes = Pick(30, 300);
+        RequestIds = Pick(0, 0, 20_000, 200_000);
+        BurstMiB = Pick(128, 256, 512);
+        BurstValueBytes = Pick(20_000, 100_000, 500_000, 600_000, 1_400_000);
+        BurstWriters = Math.Min(Pick(4, 16, 48), BurstBytesInFlightMax / BurstValueBytes);
+        Backup = Pick(Enum.GetValues<BackupPace>());
+        RestartsFollower = Pick(false, false, true);
+
+        T Pick<T>(params T[] choices) => choices[random.Next(choices.Length)];
+    }
+
+    public int Seed { get; }
+
+    public int MemoryMiB { get; }
+
+    public IReadOnlyList<int> DiskMiB { get; }
+
+    /// <summary>How much of the memory threshold the keys take.</summary>
+    public int KeysPercent { get; }
+
+    public int KeyBytes { get; }
+
+    public int ValueBytes { get; }
+
+    /// <summary>The number of puts with an idempotency key.</summary>
+    public int RequestIds { get; }
+
+    public int BurstMiB { get; }
+
+    public int BurstValueBytes { get; }
+
+    public int BurstWriters { get; }
+
+    public BackupPace Backup { get; }
+
+    /// <summary>Whether a follower is stopped for a second burst, and must then catch up.</summary>
+    public bool RestartsFollower { get; }
+
+    public override string ToString() =>
+        $"{MemoryMiB} MiB of memory; disks of {string.Join(", ", DiskMiB)} MiB; keys of {KeyBytes} + {ValueBytes} "
+        + $"bytes for {KeysPercent}% of the threshold; {RequestIds} request ids; a burst of {BurstMiB} MiB from "
+        + $"{BurstWriters} writers, {BurstValueBytes} bytes each; backup: {Backup}; restart: {RestartsFollower}";
+}
