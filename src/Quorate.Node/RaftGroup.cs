@@ -36,7 +36,7 @@ internal sealed class RaftGroup : IDisposable
         var core = new RaftCore(raftOptions, start.ToRaftStart(), process.Seams.Random);
         var view = new CoreView(core);
         _context = new GroupContext(
-            id, process.Identity, options,
+            id, process.Identity, options, new MemoryPlan(options, process.Seams.MemoryLimitBytes),
             new GroupLogger(process.Logger, process.Metrics, Roster.Of(core.Config.Config).Members),
             process.Metrics, process.Seams.Completions);
         _context.Facts.Begin(core.Config);
@@ -88,7 +88,7 @@ internal sealed class RaftGroup : IDisposable
         Watches = new WatchHub(state.OpenView, options.WatchStepBytes) { GraceTicks = options.Ticks(WatchGrace) };
         Leases = new GroupLeases(_context, view, Status, state, time);
         var checkpoints =
-            new CheckpointDriver(options, state, start.Snapshot, snapshots, linker, process.Seams.TrimMemory);
+            new CheckpointDriver(_context, state, start.Snapshot, snapshots, linker, process.Seams.TrimMemory);
         Apply = new ApplyLoop(_context, waiters, state, checkpoints, snapshots, ranges, Watches) { Leases = Leases };
         Repairer.Progressed = Apply.Retry;
 
@@ -114,8 +114,9 @@ internal sealed class RaftGroup : IDisposable
             Space = new SpaceMonitor(_context, view, state, process.ClusterClock, executor, process.QuotaBytes)
             {
                 Disk = _space,
-                Memory = new MemoryMonitor(options, process.Seams.MemoryLimitBytes, process.Logger),
+                Memory = new MemoryMonitor(_context.Memory, options.InMemory, process.Logger),
                 IsReclaimingDisk = () => Apply.IsReclaimingDisk,
+                AreCheckpointsFailing = () => snapshots.IsFailing,
             },
             DiskStalls = new DiskStallDetector(
                 _context, Status,

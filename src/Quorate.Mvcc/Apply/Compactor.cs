@@ -134,10 +134,11 @@ internal sealed unsafe class Compactor(KvTable table)
             {
                 // A view from before the compaction may still read this chunk, so leave it for a later pass.
                 _blockingView = Math.Max(_blockingView, newestOldView);
-                examined++;
+                examined += CountHeld(_log[_at]);
                 continue;
             }
 
+            _log.SetHeld(_log[_at].Chunk, 0);
             if (TryBeginRun(ref examined))
             {
                 return true;
@@ -145,6 +146,18 @@ internal sealed unsafe class Compactor(KvTable table)
         }
 
         return false;
+    }
+
+    // Counts the compacted records of a skipped chunk as held by a view. Returns the bytes examined, at least 1.
+    private long CountHeld(in ChunkPart part)
+    {
+        if (part.Chunk.ReclaimableBytes == part.Chunk.HeldBytes)
+        {
+            return 1;
+        }
+
+        _log.SetHeld(part.Chunk, part.Bytes - KeptBytes(part));
+        return part.Bytes;
     }
 
     private bool IsSparse(in ChunkPart part)

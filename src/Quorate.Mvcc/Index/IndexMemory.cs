@@ -27,6 +27,9 @@ internal sealed unsafe class IndexMemory(int retiredMax, bool poison) : IDisposa
     /// <summary>Memory held, in bytes.</summary>
     public long BytesAllocated { get; private set; }
 
+    /// <summary>The size of the blocks that are in the writer's version of the tree.</summary>
+    public long TreeBytes { get; private set; }
+
     /// <summary>The number of blocks that have left the tree but are not freed yet.</summary>
     public int RetiredCount => _fresh.Count + _held.Count;
 
@@ -39,6 +42,7 @@ internal sealed unsafe class IndexMemory(int retiredMax, bool poison) : IDisposa
         var bytes = kind == BlockKind.Leaf ? IndexNode.LeafBytes : IndexNode.InnerBytes;
         var node = (IndexNode*)(spare.Count > 0 ? spare.Pop() : Allocate(bytes));
         node->Head = new BlockHead { BornIn = batch, Bytes = bytes, Kind = kind };
+        TreeBytes += bytes;
         return node;
     }
 
@@ -48,6 +52,7 @@ internal sealed unsafe class IndexMemory(int retiredMax, bool poison) : IDisposa
         var block = (BlockHead*)Allocate(bytes);
         *block = new BlockHead { BornIn = batch, Bytes = bytes, Kind = BlockKind.Separator };
         key.CopyTo(new Span<byte>(block + 1, key.Length));
+        TreeBytes += bytes;
         return (ulong)block;
     }
 
@@ -56,6 +61,7 @@ internal sealed unsafe class IndexMemory(int retiredMax, bool poison) : IDisposa
     /// </summary>
     public void Retire(void* block, long batch)
     {
+        TreeBytes -= ((BlockHead*)block)->Bytes;
         var bornIn = ((BlockHead*)block)->BornIn;
         if (bornIn == batch)
         {
@@ -139,6 +145,7 @@ internal sealed unsafe class IndexMemory(int retiredMax, bool poison) : IDisposa
         _held.Clear();
         _poisoned.Clear();
         BytesAllocated = 0;
+        TreeBytes = 0;
     }
 
     private nint Allocate(int bytes)

@@ -98,9 +98,21 @@ internal sealed unsafe class MemoryRecordChunks(int chunkBytes, bool poison) : I
         }
     }
 
-    private nint Allocate(int capacity) => capacity == chunkBytes && _spare.Count > 0
-        ? _spare.Pop()
-        : (nint)NativeMemory.Alloc((nuint)capacity);
+    private nint Allocate(int capacity)
+    {
+        if (capacity == chunkBytes && _spare.Count > 0)
+        {
+            return _spare.Pop();
+        }
+
+        // An oversized chunk takes the place of spare ones, so that both together stay within the earlier peak.
+        for (var replaced = capacity / chunkBytes; replaced > 0 && _spare.TryPop(out var spare); replaced--)
+        {
+            NativeMemory.Free((void*)spare);
+        }
+
+        return (nint)NativeMemory.Alloc((nuint)capacity);
+    }
 
     private void Free(RecordChunk chunk)
     {

@@ -21,6 +21,9 @@ internal sealed unsafe class RevisionLog(IRecordChunks chunks, int chunkBytes) :
 
     public long RecordBytes { get; private set; }
 
+    /// <summary>The memory of retired chunks and of compacted records that open views keep from being freed.</summary>
+    public long HeldBytes { get; private set; }
+
     public int RetiredCount => _retired.Count;
 
     public IRecordChunks Chunks => chunks;
@@ -140,7 +143,18 @@ internal sealed unsafe class RevisionLog(IRecordChunks chunks, int chunkBytes) :
     }
 
     /// <summary>Schedules a chunk to be freed once no open view can reach it.</summary>
-    public void Retire(RecordChunk chunk) => _retired.Add(new Retired(chunk, _batch));
+    public void Retire(RecordChunk chunk)
+    {
+        SetHeld(chunk, chunk.Capacity);
+        _retired.Add(new Retired(chunk, _batch));
+    }
+
+    /// <summary>Sets how much of a chunk counts toward <see cref="HeldBytes"/>.</summary>
+    public void SetHeld(RecordChunk chunk, long bytes)
+    {
+        HeldBytes += bytes - chunk.HeldBytes;
+        chunk.HeldBytes = bytes;
+    }
 
     /// <summary>
     /// Frees the chunks that were passed to <c>Retire</c> and that no open view can reach. Skips the scan if neither
@@ -164,6 +178,7 @@ internal sealed unsafe class RevisionLog(IRecordChunks chunks, int chunkBytes) :
             }
             else
             {
+                SetHeld(retired.Chunk, 0);
                 chunks.Drop(retired.Chunk);
             }
         }

@@ -59,4 +59,19 @@ public sealed record StateMachineStats
 
     /// <summary>All native memory held, apart from the value cache.</summary>
     public long NativeBytes => RecordBytesAllocated + IndexBytes;
+
+    /// <summary>The part of <see cref="NativeBytes"/> that the next checkpoint frees: blocks of new values.</summary>
+    internal long ValueBlockBytes { get; init; }
+
+    /// <summary>
+    /// The part of <see cref="NativeBytes"/> that the current state does not need. It is held for older read views, or
+    /// kept for reuse.
+    /// </summary>
+    internal long HeldBytes { get; init; }
+
+    /// <summary>
+    /// What awaits a checkpoint. Blocks can be half empty, and they omit the keys, whose compacted records a checkpoint
+    /// also keeps in memory while it runs. So this is the larger of both measures.
+    /// </summary>
+    internal long PendingBytes => Math.Max(UnflushedBytes, ValueBlockBytes);
 }

@@ -43,6 +43,9 @@ internal sealed class RecordChunk(int number, nint address, int capacity, long b
     /// <summary>Bytes of tombstones and superseded versions: the most that compaction can free.</summary>
     public long ReclaimableBytes { get; set; }
 
+    /// <summary>The bytes that only older read views need; see <see cref="RevisionLog.SetHeld"/>.</summary>
+    public long HeldBytes { get; set; }
+
     /// <summary>The position (chunk number and offset combined) of the chunk's first byte.</summary>
     public ulong Position => (ulong)Number << OffsetBits;
 

@@ -82,6 +82,8 @@ internal sealed unsafe class KvTable : IVersionSink, IDisposable
         Segments = Segments?.Current.Files.Length ?? 0,
         SegmentBytes = Segments?.FileBytes ?? 0,
         UnflushedBytes = Segments?.UnflushedBytes ?? 0,
+        ValueBlockBytes = Segments?.BlockBytes ?? 0,
+        HeldBytes = Log.HeldBytes + _memory.BytesAllocated - _memory.TreeBytes,
     };
 
     /// <summary>Begins a write batch. Everything that existing views can reach is immutable from now on.</summary>

@@ -33,6 +33,9 @@ internal sealed class SegmentTable(RevisionLog log, StateMachineOptions options)
     /// <inheritdoc cref="StateMachineStats.UnflushedBytes"/>
     public long UnflushedBytes => TailEnd.Bytes - _flushedBytes;
 
+    /// <inheritdoc cref="StateMachineStats.ValueBlockBytes"/>
+    public long BlockBytes { get; private set; }
+
     /// <inheritdoc cref="StateMachineStats.SegmentBytes"/>
     public long FileBytes { get; private set; }
 
@@ -58,6 +61,7 @@ internal sealed class SegmentTable(RevisionLog log, StateMachineOptions options)
         {
             var chunk = log.Chunks.Open(Math.Max(log.ChunkBytes, TailBlock.CapacityFor(value.Length)), _batch);
             Current = Current with { Tail = [.. Current.Tail, new TailBlock(chunk, row)] };
+            BlockBytes += chunk.Capacity;
         }
 
         TailEnd = (row + 1, TailEnd.Bytes + SegmentRow.BytesOf(keyAndStampBytes, value.Length));
@@ -90,7 +94,9 @@ internal sealed class SegmentTable(RevisionLog log, StateMachineOptions options)
         var flushed = 0;
         while (flushed < tail.Length && (flushed + 1 < tail.Length ? tail[flushed + 1].FirstRow : TailEnd.Row) <= end)
         {
-            log.Retire(tail[flushed++].Chunk);
+            var chunk = tail[flushed++].Chunk;
+            BlockBytes -= chunk.Capacity;
+            log.Retire(chunk);
         }
 
         Logged.RemoveBefore(end);

@@ -8,6 +8,7 @@ internal sealed record GroupContext(
     GroupId Group,
     MemberIdentity Identity,
     MemberOptions Options,
+    MemoryPlan Memory,
     GroupLogger Facts,
     NodeMetrics Metrics,
     ICompletionDispatcher Dispatcher)

@@ -85,7 +85,7 @@ internal sealed class ApplyLoop : IApplySink, IDisposable
     public (int Proposals, int Reads) Waiting => (_waiters.Proposals.Count, _waiters.Reads.Count);
 
     /// <summary>Whether the apply backlog is so large that incoming appends must be deferred.</summary>
-    public bool IsBehind => QueuedBytes > _context.Options.UnappliedBytesMax;
+    public bool IsBehind => QueuedBytes > Math.Min(_context.Options.UnappliedBytesMax, _context.Memory.LogBytes);
 
     /// <inheritdoc cref="CheckpointDriver.IsReclaiming"/>
     public bool IsReclaimingDisk => _checkpoints.IsReclaiming;

@@ -8,7 +8,7 @@ namespace Quorate.Node;
 /// machine. It also pauses apply when values arrive faster than they can be written to disk. Unless noted, only the
 /// apply loop calls it.
 /// </summary>
-/// <param name="options">The settings of the member.</param>
+/// <param name="context">Has the settings and the memory plan.</param>
 /// <param name="state">Holds the current state machine, of which checkpoints are taken.</param>
 /// <param name="loaded">The snapshot that the state was loaded from, if any.</param>
 /// <param name="snapshots">Writes the checkpoints.</param>
@@ -18,22 +18,23 @@ namespace Quorate.Node;
 /// </param>
 /// <param name="trimMemory">Returns freed memory to the system.</param>
 internal sealed class CheckpointDriver(
-    MemberOptions options,
+    GroupContext context,
     StateInUse state,
     SnapshotMetadata? loaded,
     SnapshotCoordinator snapshots,
     ValueLinker linker,
     Action? trimMemory)
 {
-    // The apply loop waits for a running checkpoint once the unsaved values would fill this many segment files. When
-    // memory is low, the limit is one file, because compacted records cannot be freed until the checkpoint ends.
-    private const int ThrottleSegments = 4;
+    // With small segment files, the apply loop waits for a running checkpoint once the unsaved values would fill this
+    // many, even if the memory plan allows more.
+    private const int ThrottleSegments = 6;
 
     // An idle member takes a checkpoint once the values written since the last one would fill 1/16 of a segment file.
     // This leaves little of the log to replay after a restart.
     private const int IdleShare = 16;
 
-    private readonly SnapshotSchedule _schedule = new(options, new LogIndex(state.Machine.Applied.Index));
+    private readonly MemoryPlan _memory = context.Memory;
+    private readonly SnapshotSchedule _schedule = new(context.Options, new LogIndex(state.Machine.Applied.Index));
     private Revision _revisionAtLastCheck;
     private long _mostMemorySinceTrim;
     private volatile bool _isOverLimit;
@@ -114,10 +115,12 @@ internal sealed class CheckpointDriver(
     {
         var machine = state.Machine;
         var applied = new LogIndex(machine.Applied.Index);
-        var unflushed = machine.Stats.UnflushedBytes;
-        _mostMemorySinceTrim = Math.Max(_mostMemorySinceTrim, machine.Stats.NativeBytes);
-        _isOverLimit = unflushed >= (state.IsMemoryLow ? 1L : ThrottleSegments) * machine.Options.SegmentBytes;
-        var isDue = isWanted || _isOverLimit || linker.IsCheckpointDue(machine) || IsReclaimDue(machine)
+        var stats = machine.Stats;
+        _mostMemorySinceTrim = Math.Max(_mostMemorySinceTrim, stats.NativeBytes);
+        _isOverLimit = stats.PendingBytes >= _memory.ValueBytes
+            || stats.UnflushedBytes >= (long)ThrottleSegments * machine.Options.SegmentBytes;
+        var isDue = isWanted || _isOverLimit || stats.PendingBytes >= _memory.CheckpointBytes
+            || linker.IsCheckpointDue(machine) || IsReclaimDue(machine)
             || _schedule.IsDue(applied, snapshots.NewestBytes);
         if (isDue && applied != LogIndex.Zero && snapshots.MayTake)
         {

@@ -5,15 +5,12 @@ namespace Quorate.Node;
 /// it is written slowly, in small steps. The rate rises as needed to save values faster than new ones arrive.
 /// </summary>
 /// <param name="options">Provides the normal write rate and the bytes to write per step.</param>
-/// <param name="segmentBytes">The size of a segment, one of the files in which a checkpoint stores values.</param>
-internal sealed class CheckpointPacer(MemberOptions options, int segmentBytes)
+/// <param name="unpacedBytes">With this many bytes of values in memory, the checkpoint runs at full speed.</param>
+internal sealed class CheckpointPacer(MemberOptions options, long unpacedBytes)
 {
     // The ratio between the three write speeds. A slow step writes a quarter as many bytes as a normal step, and a
     // full-speed step writes four times as many.
     private const int Gear = 4;
-
-    // With this many segments' worth of values in memory, the checkpoint is written at full speed.
-    private const int UnpacedSegments = 2;
 
     // Write amplification: for each byte of new values, a checkpoint writes that byte, and may copy two more while it
     // rewrites older segment files.
@@ -39,7 +36,7 @@ internal sealed class CheckpointPacer(MemberOptions options, int segmentBytes)
         : IsGentle ? Math.Max(1, options.SnapshotStepBytes / Gear)
         : options.SnapshotStepBytes;
 
-    private bool IsUnpaced => IsUrgent || _unflushed >= (long)UnpacedSegments * segmentBytes;
+    private bool IsUnpaced => IsUrgent || _unflushed >= unpacedBytes;
 
     private bool IsGentle => _written >= GentleFromBytes && _ticksSinceArrival < options.HeartbeatTicks
         && _arrived * WrittenPerArrived <= _written;

@@ -57,7 +57,8 @@ internal sealed class SnapshotCoordinator : IDisposable
         _facts = facts;
         _wake = wake;
         _space = space;
-        _taker = new SnapshotTaker(store, state, space, eraser, linker, context.Options, context.Inbox, context.Facts);
+        _taker = new SnapshotTaker(
+            store, state, space, eraser, linker, context.Options, context.Memory, context.Inbox, context.Facts);
         _sender = new SnapshotSender(store, context.Options, link, context.Inbox, _taker.Want);
         _receiver = new SnapshotReceiver(
             store, context.Options, link, context.Inbox, context.Facts, freeSpace + space.OnSnapshotOffered);

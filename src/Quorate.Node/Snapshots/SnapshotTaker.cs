@@ -10,7 +10,7 @@ namespace Quorate.Node;
 /// <remarks>The log is trimmed only after the checkpoint is durable and every byte of it has been read back.</remarks>
 internal sealed class SnapshotTaker(
     CheckpointStore store, StateInUse state, DiskSpace space, PurgeEraser eraser, ValueLinker linker,
-    MemberOptions options, Inbox inbox, GroupLogger facts) : IDisposable
+    MemberOptions options, MemoryPlan memory, Inbox inbox, GroupLogger facts) : IDisposable
 {
     // The initial backoff, in election timeouts, after a checkpoint fails to rewrite segment files. A rewrite needs
     // more free space than a plain checkpoint, so it backs off for longer.
@@ -21,9 +21,14 @@ internal sealed class SnapshotTaker(
     // A quarter of a segment file is enough space to justify deleting older checkpoints, or retrying a failed one.
     private const int NotableShare = 4;
 
+    // With this many segments' worth of values in memory, a checkpoint runs at full speed.
+    private const long UnpacedSegments = 2;
+
     private readonly BackOff _backOff = new(options.ElectionTicks);
     private readonly BackOff _rewriteBackOff = new(RewriteBackOffElections * options.ElectionTicks, doublingsMax: 3);
-    private readonly CheckpointPacer _pacer = new(options, store.StateOptions.SegmentBytes);
+    private readonly CheckpointPacer _pacer =
+        new(options, Math.Min(UnpacedSegments * store.StateOptions.SegmentBytes, memory.CheckpointBytes));
+
     private StateCheckpoint? _checkpoint;
     private SnapshotMetadata? _metadata;
     private bool _isWanted;

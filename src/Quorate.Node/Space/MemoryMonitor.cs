@@ -4,28 +4,17 @@ using Quorate.Mvcc;
 namespace Quorate.Node;
 
 /// <summary>
-/// Compares the store's memory with the limit of the process, so that puts stop before the system kills it. Owned by
-/// the node loop; see docs/operations/space.md.
+/// Compares the store's memory with the <see cref="MemoryPlan"/>, so that puts stop before the system kills the
+/// process. Owned by the node loop; see docs/operations/sizing.md.
 /// </summary>
-/// <param name="options">The settings of the member.</param>
-/// <param name="limitBytes">The memory that the process may use; null if it is unknown.</param>
+/// <param name="plan">The division of the memory limit.</param>
+/// <param name="inMemory">Whether values stay in memory too.</param>
 /// <param name="logger">Logs each crossing of a threshold.</param>
-internal sealed class MemoryMonitor(MemberOptions options, long? limitBytes, ILogger logger)
+internal sealed class MemoryMonitor(MemoryPlan plan, bool inMemory, ILogger logger)
 {
-    // Memory reserved for the runtime, the WAL's buffers, the entry cache, the ids of recent requests, and values that
-    // wait for a checkpoint.
-    private const long OverheadBytes = 128 << 20;
-
-    // The memory reserved for an in-memory member's WAL, which keeps entries between checkpoints and for slow
-    // followers.
-    private const long MemoryWalBytes = 96 << 20;
-
-    // Up to this many bytes that are waiting for a checkpoint do not count toward the memory alarm. A spike in writes
-    // uses that memory only briefly, because the next checkpoint frees it.
-    private const long BurstBytesMax = 64 << 20;
-
-    // The store gets at least a sixth of the memory, because the reserved amounts may exceed a small limit.
-    private const int SmallLimitShare = 6;
+    // A backup may use the store's free memory up to this percentage of the threshold. The store is measured after each
+    // step of growth, and one more step still stays below the warning.
+    private const int BackupPercent = 70;
 
     private const int WarningPercent = 80;
 
@@ -40,14 +29,17 @@ internal sealed class MemoryMonitor(MemberOptions options, long? limitBytes, ILo
     private long _extendedBytes;
     private volatile StoreMemory? _status;
 
+    /// <summary>Raised on the node loop while read views hold so much old data that backups must end.</summary>
+    public event Action? HoldsTooMuch;
+
     /// <summary>Whether the store uses so much memory that puts must stop.</summary>
     public bool IsShort { get; private set; }
 
     /// <summary>The memory that the store may use; <c>long.MaxValue</c> if the limit is unknown.</summary>
-    public long LimitBytes => limitBytes is { } limit ? ComputeUsualAlarmBytes(limit) : long.MaxValue;
+    public long LimitBytes => plan.StoreBytes;
 
-    /// <summary>The higher of two estimates of the memory in use. The alarm uses the first.</summary>
-    public long PeakBytes { get; private set; }
+    /// <summary>The memory of the keys, versions and other tables, without what is only transient.</summary>
+    public long LastingBytes { get; private set; }
 
     /// <summary>The last measurement; null if there is none yet or no memory limit. Thread-safe.</summary>
     public StoreMemory? Status => _status;
@@ -63,20 +55,18 @@ internal sealed class MemoryMonitor(MemberOptions options, long? limitBytes, ILo
     /// <param name="tableBytes">The memory of the other replicated tables, such as leases and users.</param>
     public void Measure(StateMachineStats store, bool isCompacted, long retainedBytes = 0, long tableBytes = 0)
     {
-        if (limitBytes is not { } limit)
+        if (plan.LimitBytes is not { } limit)
         {
             return;
         }
 
         // "High" only logs a warning, and "short" stops puts. Each ends at a lower level than it begins. The
         // extended threshold lets a put through after a large delete, whose tombstones only a later write can free.
-        var usual = ComputeUsualAlarmBytes(limit);
+        var usual = plan.StoreBytes;
         var wasHigh = _isHigh;
         var wasShort = IsShort;
 
-        // Segments take memory only in an in-memory store. Any other store can free memory by flushing values to disk.
-        var adjustment = options.InMemory ? store.SegmentBytes : -EstimateFlushableBytes(store);
-        _usedBytes = store.NativeBytes + tableBytes + adjustment;
+        Count(store, tableBytes);
 
         // History that policies keep is ignored if it is less than the gap between raising and clearing the alarm.
         var isHistoryFreed = isCompacted && retainedBytes < usual - ClearLevelOf(usual);
@@ -88,9 +78,6 @@ internal sealed class MemoryMonitor(MemberOptions options, long? limitBytes, ILo
             // A shortage ends the extension, so that it clears only at the usual level.
             _extendedBytes = 0;
         }
-
-        _recordBytes = store.RecordBytes + tableBytes;
-        PeakBytes = Math.Max(_usedBytes, _recordBytes + store.IndexBytes);
 
         var alarm = Math.Max(usual, _extendedBytes);
         if (IsShort && !wasShort)
@@ -110,34 +97,32 @@ internal sealed class MemoryMonitor(MemberOptions options, long? limitBytes, ILo
     /// <summary>Updates <see cref="Status"/>.</summary>
     public void Publish(ClusterVitals cluster)
     {
-        if (limitBytes is { } limit)
+        if (plan.LimitBytes is { } limit)
         {
             _status = new StoreMemory(
-                _usedBytes, Math.Max(ComputeUsualAlarmBytes(limit), _extendedBytes), limit, _isHigh,
+                _usedBytes, Math.Max(plan.StoreBytes, _extendedBytes), limit, _isHigh,
                 cluster.All.FirstOrDefault(static vitals => vitals.IsShortOfMemory)?.Member);
         }
     }
 
     private static long ClearLevelOf(long threshold) => threshold / 100 * ReliefPercent;
 
-    // Estimates how much memory a checkpoint will free. A checkpoint frees unflushed values but not their keys. The
-    // estimate assumes that values make up the same share of the unflushed bytes as of the whole store. It is too
-    // low for a burst of large values in a store of many keys. Small members depend on that: at a limit of 256 MiB or
-    // less, they may not have room for both their keys and BurstBytesMax.
-    private static long EstimateFlushableBytes(StateMachineStats store)
+    private void Count(StateMachineStats store, long tableBytes)
     {
-        var unflushed = store.UnflushedBytes;
-        var rest = store.NativeBytes - store.UnflushedBytes;
-        var valueShare = 1 - Math.Clamp((double)rest / Math.Max(1, Math.Max(store.KeptBytes, unflushed)), 0, 1);
-        return Math.Min(store.NativeBytes, (long)(valueShare * Math.Min(unflushed, BurstBytesMax)));
-    }
+        // Segments take memory only in an in-memory store. Any other store frees its values with a checkpoint.
+        var allBytes = store.NativeBytes + tableBytes + (inMemory ? store.SegmentBytes : 0);
+        LastingBytes = allBytes - store.HeldBytes - (inMemory ? 0 : store.ValueBlockBytes);
+        _recordBytes = store.RecordBytes + tableBytes;
 
-    // The alarm threshold is half of the available memory. The other half lets users delete keys to clear the alarm:
-    // each delete adds a tombstone, so deleting all keys doubles the number of versions until the next compaction.
-    private long ComputeUsualAlarmBytes(long limit)
-    {
-        var reserved = OverheadBytes + (options.InMemory ? MemoryWalBytes : options.ValueCacheBytes);
-        return Math.Max(limit / SmallLimitShare, (limit - reserved) / 2);
+        var spareBytes = Math.Max(0, (plan.StoreBytes / 100 * BackupPercent) - LastingBytes);
+        if (store.HeldBytes > plan.HeadroomBytes + spareBytes)
+        {
+            HoldsTooMuch?.Invoke();
+        }
+
+        // Transient memory can outgrow the plan only by a fault, such as failing checkpoints. The alarm is then the
+        // last defense against being killed.
+        _usedBytes = Math.Max(LastingBytes, allBytes - plan.ValueBytes - plan.HeadroomBytes);
     }
 
     // Breaks a deadlock after a large delete. The delete's tombstones can keep memory usage above the alarm threshold.

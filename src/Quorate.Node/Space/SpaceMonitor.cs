@@ -46,6 +46,9 @@ internal sealed class SpaceMonitor(
     /// <summary>Whether a checkpoint is still freeing the disk space of compacted history.</summary>
     public required Func<bool> IsReclaimingDisk { get; init; }
 
+    /// <summary>Whether no checkpoint can be expected soon. Any thread may call it.</summary>
+    public required Func<bool> AreCheckpointsFailing { get; init; }
+
     public SpaceLimits Limits => _limits;
 
     /// <summary>This member's quota; null for none.</summary>
@@ -81,6 +84,18 @@ internal sealed class SpaceMonitor(
         var budget = new SpaceBudget(root, _limits);
         _budget = budget;
         return budget;
+    }
+
+    /// <summary>Whether the memory plan lets another put start, given the bytes of those in flight.</summary>
+    public bool HasMemoryForPut(long inFlightBytes)
+    {
+        if (inFlightBytes >= context.Memory.InFlightBytes)
+        {
+            return false;
+        }
+
+        var pendingBytes = state.Machine.Board.CurrentOrNull?.Stats.PendingBytes ?? 0;
+        return pendingBytes + inFlightBytes < context.Memory.BurstBytes || AreCheckpointsFailing();
     }
 
     /// <summary>Reports that a write waits for space. It must report that again until it fits.</summary>
@@ -174,8 +189,8 @@ internal sealed class SpaceMonitor(
         _measured = (size, live, Math.Min(headroom, Disk.Usage?.HeadroomBytes ?? long.MaxValue));
         UpdateLongExpired(root);
         Memory.Publish(cluster);
-        state.IsMemoryLow =
-            SpacePolicy.IsLow(BudgetOf(root), ResourceUse.OfMemory(Memory.PeakBytes, Memory.LimitBytes));
+        var withHeld = ResourceUse.OfMemory(Memory.LastingBytes + root.Stats.HeldBytes, Memory.LimitBytes);
+        state.IsMemoryLow = SpacePolicy.IsLow(BudgetOf(root), withHeld);
 
         var revisions = root.Revision.Value - root.LastCompaction.Value;
         var usage = CollectUsage(root, cluster, now, revisions);
@@ -243,7 +258,7 @@ internal sealed class SpaceMonitor(
             Waiting = TakeWaiting(),
             Asking = _asking,
             HasGrownByPuts = _hasGrownByPuts,
-            MemoryBytes = isMemorySettled && !state.Machine.IsReclaiming ? Memory.PeakBytes : 0,
+            MemoryBytes = isMemorySettled && !state.Machine.IsReclaiming ? Memory.LastingBytes : 0,
             MemoryLimitBytes = Memory.LimitBytes,
             Disk = isDiskSettled ? Disk.Usage : null,
             ExpiredRevision = _retention.Expired,

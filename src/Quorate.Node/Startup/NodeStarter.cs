@@ -393,10 +393,8 @@ internal static class NodeStarter
 
     private static CheckpointStore OpenCheckpoints(MemberOptions options, MemberSeams seams, DataDirectory directory)
     {
-        const long SharedCacheBytesMax = 64 * 1024 * 1024, SharesOfMemoryLimit = 8;
-        var cacheBytes = options.InMemory ? 0 : options.ValueCacheBytes;
-        var sharedBytes = Math.Min(SharedCacheBytesMax, (seams.MemoryLimitBytes ?? 0) / SharesOfMemoryLimit);
-        return new(directory.OpenSnapshotsUnchanged(), seams.State, cacheBytes, cacheBytes > 0 ? sharedBytes : 0);
+        var plan = new MemoryPlan(options, seams.MemoryLimitBytes);
+        return new(directory.OpenSnapshotsUnchanged(), seams.State, plan.ValueCacheBytes, plan.SharedCacheBytes);
     }
 
     internal static ClusterConfig FirstConfig(IReadOnlyList<MemberInfo> members) =>

@@ -29,7 +29,7 @@ internal sealed class EntryRecords
 
     public EntryRecords(GroupContext context, CoreView core)
     {
-        _cacheBytes = context.Options.EntryCacheBytes;
+        _cacheBytes = Math.Min(context.Options.EntryCacheBytes, context.Memory.EntryCacheBytes);
         _arena = new LogArena(new LogArenaOptions { CacheBytes = _cacheBytes });
         _core = core;
         _group = context.Group;

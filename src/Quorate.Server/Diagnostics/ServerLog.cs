@@ -112,6 +112,15 @@ internal static partial class ServerLog
         "This backup has no history before revision {Revision}, because an overwritten value is damaged.")]
     public static partial void BackupShortened(this ILogger logger, long revision);
 
+    [LoggerMessage(2093, LogLevel.Warning, "Aborted the backup of revision {Revision}: {Reason}.")]
+    public static partial void BackupAborted(this ILogger logger, long revision, string reason);
+
+    [LoggerMessage(
+        2092, LogLevel.Warning,
+        "The memory limit of {LimitMiB} MiB is too small for these settings, so the system may kill this member under "
+        + "load. Raise it to at least {NeededMiB} MiB.")]
+    public static partial void MemoryLimitTooSmall(this ILogger logger, long limitMiB, long neededMiB);
+
     [LoggerMessage(
         2091, LogLevel.Warning,
         "The response to {Caller} is too large for the memory budget ({BudgetBytes} bytes) or for one message, and "

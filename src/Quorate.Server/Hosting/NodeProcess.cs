@@ -50,6 +50,7 @@ internal sealed class NodeProcess : IAsyncDisposable
         try
         {
             var seams = Seams(options, settings, transport, progress, loggers, meters);
+            WarnIfMemoryIsTooSmall(settings, seams.MemoryLimitBytes, loggers);
             var host = NodeHost.Start(settings, seams, TimeProvider.System);
             return new NodeProcess(transport, host, settings);
         }
@@ -68,6 +69,15 @@ internal sealed class NodeProcess : IAsyncDisposable
     {
         await StopLoopsAsync();
         await _transport.DisposeAsync();
+    }
+
+    private static void WarnIfMemoryIsTooSmall(MemberOptions settings, long? limitBytes, ILoggerFactory loggers)
+    {
+        if (limitBytes is { } limit && new MemoryPlan(settings, limit).TotalBytes > limit)
+        {
+            loggers.CreateLogger("Quorate.Server")
+                .MemoryLimitTooSmall(limit >> 20, MemoryPlan.SmallestLimitBytes(settings) >> 20);
+        }
     }
 
     private static MemberSeams Seams(

@@ -59,7 +59,8 @@ internal sealed class ServiceLayer : IDisposable
         var rules = new UserRules(member, time);
         var tenants = new TenantSpace(rules, Rejections, Load, time);
         Limits = new UserLimits(rules, Rejections, reads, Memory, time);
-        var quota = new StoreQuota(member, tenants, quotaBytes);
+        var throttle = new WriteThrottle(inFlight => member.Space?.HasMemoryForPut(inFlight) != false, attempts, time);
+        var quota = new StoreQuota(member, tenants, quotaBytes, throttle);
         var authors = new Authors(guard);
         var admission = new WriteAdmission(member, Authorizer, authors, quota, backlog);
         var writes = new WritePipeline(

@@ -148,6 +148,7 @@ internal static class ErrorTable
                 "quorate: memory budget exceeded"),
             new(F.MemoryExhausted, "memory_budget", Unknown, No, R.TooLarge, G.ResourceExhausted,
                 "quorate: write applied, but its response exceeds the memory budget", CliCode: "timeout"),
+            new(F.MemoryExhausted, "backup_memory", NotDone, Resend, R.TooManyRequests, G.ResourceExhausted),
             new(F.MemoryExhausted, "max_connections", NotDone, Resend, R.TooManyRequests, G.ResourceExhausted,
                 "quorate: too many connections")),
         .. Http(429, "limit_exceeded",

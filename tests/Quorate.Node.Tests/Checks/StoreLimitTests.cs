@@ -83,7 +83,7 @@ public sealed class StoreLimitTests
     {
         var log = new TestLog(LogLevel.Trace);
         var options = new MemberOptions { Name = "n1", DataDirectory = "/data", InitialCluster = [] };
-        var monitor = new MemoryMonitor(options, GiB, log.CreateLogger());
+        var monitor = new MemoryMonitor(new MemoryPlan(options, GiB), options.InMemory, log.CreateLogger());
         (long MiB, bool IsShort, int Lines)[] steps =
         [
             (350, false, 0), (370, false, 1), (340, false, 1), (443, false, 1), (444, true, 2), (400, true, 2),
@@ -133,7 +133,7 @@ public sealed class StoreLimitTests
     public void Memory_alarm_tolerates_ten_percent_more_usage_if_compaction_left_deleted_keys_in_memory()
     {
         var options = new MemberOptions { Name = "n1", DataDirectory = "/data", InitialCluster = [] };
-        var monitor = new MemoryMonitor(options, GiB, new TestLog(LogLevel.Trace).CreateLogger());
+        var monitor = MonitorOf(options);
         (long MiB, long Keys, bool IsCompacted, bool IsShort)[] steps =
         [
             (460, 100, true, true), (700, 50, false, true), (700, 50, true, false), (460, 50, false, false),
@@ -161,29 +161,15 @@ public sealed class StoreLimitTests
             InMemory = inMemory,
             ValueCacheBytes = cacheBytes,
         };
-        var monitor = new MemoryMonitor(options, GiB, new TestLog(LogLevel.Trace).CreateLogger());
+        var monitor = MonitorOf(options);
 
         monitor.Measure(StatsOf(300 * MiB) with { SegmentBytes = 300 * MiB }, isCompacted: false);
 
         Assert.Equal(isShort, monitor.IsShort);
     }
 
-    [Theory]
-    [InlineData(64, 6000, false)]
-    [InlineData(128, 6000, true)]
-    [InlineData(64, 450, true)]
-    public void Values_awaiting_a_checkpoint_count_toward_the_memory_limit_only_if_the_backlog_is_large(
-        long unflushedMiB, long keptMiB, bool isShort)
-    {
-        var options = new MemberOptions { Name = "n1", DataDirectory = "/data", InitialCluster = [] };
-        var monitor = new MemoryMonitor(options, GiB, new TestLog(LogLevel.Trace).CreateLogger());
-
-        monitor.Measure(
-            StatsOf((400 + unflushedMiB) * MiB) with { UnflushedBytes = unflushedMiB * MiB, KeptBytes = keptMiB * MiB },
-            isCompacted: false);
-
-        Assert.Equal(isShort, monitor.IsShort);
-    }
+    private static MemoryMonitor MonitorOf(MemberOptions options) =>
+        new(new MemoryPlan(options, GiB), options.InMemory, new TestLog(LogLevel.Trace).CreateLogger());
 
     private static ApplyResult Run(TestCluster cluster, Command command) =>
         Result(cluster, cluster.Leader.Propose(CommandCodec.ToBytes(command)));

@@ -12,7 +12,7 @@ public sealed class CheckpointPacerTests
     public void Checkpoint_write_rate_follows_the_rate_of_incoming_writes(int loadMiBPerSecond, int least, int most)
     {
         var options = new MemberOptions { Name = "n1", DataDirectory = "data", InitialCluster = [] };
-        var (pacer, unflushed, written) = (new CheckpointPacer(options, 16 * MiB), 16L * MiB, 0L);
+        var (pacer, unflushed, written) = (new CheckpointPacer(options, 32 * MiB), 16L * MiB, 0L);
         pacer.Begin(unflushed);
 
         for (var tick = 0; tick < 100; tick++)
@@ -33,7 +33,7 @@ public sealed class CheckpointPacerTests
     public void Checkpoint_throttling_stops_once_the_unsaved_values_would_fill_two_segment_files()
     {
         var options = new MemberOptions { Name = "n1", DataDirectory = "data", InitialCluster = [] };
-        var pacer = new CheckpointPacer(options, 16 * MiB);
+        var pacer = new CheckpointPacer(options, 32 * MiB);
         pacer.Begin(16 * MiB);
         Assert.False(pacer.MayStep);
 

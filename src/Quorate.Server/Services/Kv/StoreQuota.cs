@@ -4,7 +4,12 @@ using Quorate.Node;
 namespace Quorate.Server.Services;
 
 /// <summary>What <see cref="StoreQuota"/> has reserved for a write until it completes.</summary>
-internal readonly record struct QuotaReservation(long CopiedBytes, TenantReservation Tenant);
+/// <param name="Cost">The most that the write adds to the store.</param>
+/// <param name="CopiedBytes">The part of that which is copied from stored values.</param>
+/// <param name="Tenant">The space under a policy.</param>
+/// <param name="IsInFlight">Whether the write has entered the <see cref="WriteThrottle"/>.</param>
+internal readonly record struct QuotaReservation(
+    long Cost, long CopiedBytes, TenantReservation Tenant, bool IsInFlight = false);
 
 /// <summary>Whether the store has space for a write.</summary>
 internal enum WriteFit
@@ -36,7 +41,8 @@ internal readonly record struct QuotaResult(WriteFit Fit, Failure? PolicyError =
 /// <param name="member">The local member.</param>
 /// <param name="tenants">Rejects the writes that are subject to a policy before they can raise the alarm.</param>
 /// <param name="quota">The quota in bytes, if the member does not track its own; null for none.</param>
-internal sealed class StoreQuota(IHostedMember member, TenantSpace tenants, long? quota)
+/// <param name="throttle">Limits the memory of puts.</param>
+internal sealed class StoreQuota(IHostedMember member, TenantSpace tenants, long? quota, WriteThrottle throttle)
 {
     private static readonly Failure ComparesTooMuch = Failure.Invalid(
         $"a transaction that writes may compare at most {CompareCost.ValuesMax} stored values in ranges, and "
@@ -47,6 +53,8 @@ internal sealed class StoreQuota(IHostedMember member, TenantSpace tenants, long
     // The quota bytes reserved for in-flight puts with ignore_value. Such a put copies the key's existing value, which
     // is not in the request. The limits on queued request bytes therefore do not bound how much these puts add.
     private long _reserved;
+
+    public WriteThrottle Throttle => throttle;
 
     private long QuotaBytes => (member.Space is { } space ? space.QuotaBytes : quota) ?? long.MaxValue;
 
@@ -110,6 +118,7 @@ internal sealed class StoreQuota(IHostedMember member, TenantSpace tenants, long
     public void Release(QuotaReservation reserved, bool isInDoubt = false)
     {
         tenants.Release(reserved.Tenant, isInDoubt);
+        ExitThrottle(reserved);
         if (reserved.CopiedBytes > 0)
         {
             lock (_gate)
@@ -117,6 +126,17 @@ internal sealed class StoreQuota(IHostedMember member, TenantSpace tenants, long
                 _reserved -= reserved.CopiedBytes;
             }
         }
+    }
+
+    /// <summary>Stops counting a write as in flight, and returns what stays reserved.</summary>
+    public QuotaReservation ExitThrottle(QuotaReservation reserved)
+    {
+        if (reserved.IsInFlight)
+        {
+            throttle.Exit(reserved.Cost);
+        }
+
+        return reserved with { IsInFlight = false };
     }
 
     // Whether the store has the result of an earlier attempt, so that apply returns it and writes nothing.
@@ -184,7 +204,7 @@ internal sealed class StoreQuota(IHostedMember member, TenantSpace tenants, long
             tenants.OnCopied(command, options.Caller, bytesFromStore);
         }
 
-        reserved = new QuotaReservation(copiedBytes, tenant);
+        reserved = new QuotaReservation(cost, copiedBytes, tenant);
         return new(WriteFit.Fits);
     }
 

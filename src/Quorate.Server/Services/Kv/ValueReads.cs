@@ -126,6 +126,10 @@ internal sealed class ValueReads(WorkScheduler scheduler, TimeProvider time, ILo
         {
             return Report(fault);
         }
+        catch (BackupAbortedException aborted)
+        {
+            return new Failure(FailureCode.MemoryExhausted, aborted.Message) { Reason = "backup_memory" };
+        }
     }
 
     /// <summary>Logs a failed read, and returns the error for the client, which names no file.</summary>
@@ -147,6 +151,10 @@ internal sealed class ValueReads(WorkScheduler scheduler, TimeProvider time, ILo
 
     /// <summary>Logs that a backup leaves out the history before a revision, because it is damaged.</summary>
     public void ReportShortenedBackup(Revision start) => logger.BackupShortened(start.Value);
+
+    /// <summary>Logs that a backup was aborted to free memory.</summary>
+    public void ReportAbortedBackup(Revision revision) =>
+        logger.BackupAborted(revision.Value, BackupAbortedException.Reason);
 
     private static Outcome<T> RunWithoutBlocking<TState, T>(TState state, Func<TState, Outcome<T>> read)
     {

@@ -174,12 +174,12 @@ internal sealed partial class BackupScheduler(
         using var backup = new OpenBackup(view, member, kv.Values);
 
         // Check again: leadership and the revision may have changed while the view was being opened.
-        if (!IsStandby && IsDue(view.Revision.Value))
+        if (!IsStandby && IsDue(backup.Revision.Value))
         {
             // Stop if leadership is lost midway, because only the leader may write to a shared destination.
             var pieces = backup.Read(stopping)
                 .Select(piece => IsStandby ? throw new OperationCanceledException("leadership was lost") : piece);
-            catalog.Save(member.Status, time.GetUtcNow(), view.Revision.Value, pieces, stopping);
+            catalog.Save(member.Status, time.GetUtcNow(), backup.Revision.Value, pieces, stopping);
         }
     }
 

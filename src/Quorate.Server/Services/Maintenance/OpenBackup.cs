@@ -1,3 +1,4 @@
+using System.Collections;
 using System.Diagnostics;
 using Quorate.Mvcc;
 using Quorate.Node;
@@ -6,11 +7,11 @@ using Quorate.Storage;
 
 namespace Quorate.Server.Services;
 
-/// <summary>A backup in progress. It keeps a view of the store open until it is disposed.</summary>
-/// <param name="view">The read view to back up.</param>
-/// <param name="member">The member that is being backed up.</param>
-/// <param name="values">Logs when damaged history is left out of the backup.</param>
-internal sealed class OpenBackup(ReadView view, IHostedMember member, ValueReads values) : IDisposable
+/// <summary>
+/// A backup in progress. It keeps a view of the store open until it is disposed, or until that view holds more old data
+/// than the <see cref="MemoryPlan"/> allows.
+/// </summary>
+internal sealed class OpenBackup : IDisposable
 {
     // While the cluster is committing writes, a backup pauses for this multiple of the time it spent working.
     private const int PauseFactor = 6;
@@ -19,32 +20,98 @@ internal sealed class OpenBackup(ReadView view, IHostedMember member, ValueReads
     private static readonly TimeSpan PauseMax = TimeSpan.FromMilliseconds(20);
     private static readonly TimeSpan IdleAfter = TimeSpan.FromMilliseconds(50);
 
+    // Held while the view is being read. The view can thus be closed even if the backup's destination hangs.
+    private readonly Lock _gate = new();
+    private readonly ReadView _view;
+    private readonly IHostedMember _member;
+    private readonly ValueReads _values;
+    private readonly MemoryMonitor? _memory;
+    private bool _isAborted;
+
+    /// <param name="view">The read view to back up. This object takes ownership.</param>
+    /// <param name="member">The member that is being backed up.</param>
+    /// <param name="values">Logs when damaged history is left out of the backup, or the backup is aborted.</param>
+    public OpenBackup(ReadView view, IHostedMember member, ValueReads values)
+    {
+        (_view, _member, _values) = (view, member, values);
+        (Revision, IsDowngradeEnabled) = (view.Revision, view.IsDowngradeEnabled);
+        _memory = member.Space?.Memory;
+        _memory?.HoldsTooMuch += Abort;
+    }
+
+    /// <summary>The revision that is being backed up.</summary>
+    public Revision Revision { get; }
+
     /// <summary>Whether a downgrade is in progress in the state that is being backed up.</summary>
-    public bool IsDowngradeEnabled => view.IsDowngradeEnabled;
+    public bool IsDowngradeEnabled { get; }
 
     /// <summary>
     /// Returns the pieces of the snapshot file, each with the number of bytes that follow it. The enumerator blocks its
     /// thread: it reads the disk, and pauses to leave CPU time for client requests.
     /// </summary>
+    /// <exception cref="BackupAbortedException">The backup held too much memory.</exception>
     public IEnumerable<(byte[] Bytes, long Remaining)> Read(CancellationToken cancellationToken)
+    {
+        using var pieces = ReadPieces(cancellationToken).GetEnumerator();
+        while (MoveNextUnlessAborted(pieces))
+        {
+            yield return pieces.Current;
+        }
+    }
+
+    /// <inheritdoc/>
+    public void Dispose()
+    {
+        _memory?.HoldsTooMuch -= Abort;
+        _view.Dispose();
+    }
+
+    private bool MoveNextUnlessAborted(IEnumerator pieces)
+    {
+        lock (_gate)
+        {
+            return Volatile.Read(ref _isAborted) ? throw new BackupAbortedException() : pieces.MoveNext();
+        }
+    }
+
+    // This runs on the node loop, which must not wait for a read.
+    private void Abort()
+    {
+        if (!Interlocked.Exchange(ref _isAborted, true))
+        {
+            ThreadPool.UnsafeQueueUserWorkItem(static backup => backup.CloseView(), this, preferLocal: false);
+        }
+    }
+
+    private void CloseView()
+    {
+        lock (_gate)
+        {
+            _view.Dispose();
+        }
+
+        _values.ReportAbortedBackup(Revision);
+    }
+
+    private IEnumerable<(byte[] Bytes, long Remaining)> ReadPieces(CancellationToken cancellationToken)
     {
         // Leave damaged history out instead of failing the backup. Floors.Lowest is the oldest revision still kept.
         var start = FindIntactHistory(cancellationToken);
-        if (start.Value > view.Root.Floors.Lowest)
+        if (start.Value > _view.Root.Floors.Lowest)
         {
-            view.HideHistoryBefore(start);
-            values.ReportShortenedBackup(start);
+            _view.HideHistoryBefore(start);
+            _values.ReportShortenedBackup(start);
         }
 
-        var commit = member.Raft.Commit;
+        var commit = _member.Raft.Commit;
         var committedAt = 0L;
         var pause = TimeSpan.Zero;
         var began = Stopwatch.GetTimestamp();
-        foreach (var piece in BackupStream.Of(view, cancellationToken))
+        foreach (var piece in BackupStream.Of(_view, cancellationToken))
         {
-            if (member.Raft.Commit != commit)
+            if (_member.Raft.Commit != commit)
             {
-                commit = member.Raft.Commit;
+                commit = _member.Raft.Commit;
                 committedAt = Stopwatch.GetTimestamp();
             }
 
@@ -63,24 +130,21 @@ internal sealed class OpenBackup(ReadView view, IHostedMember member, ValueReads
         }
     }
 
-    /// <inheritdoc/>
-    public void Dispose() => view.Dispose();
-
     // Returns the revision from which all history is readable. This must be known before sending starts, because the
     // backup's layout is then fixed and a damaged value can no longer be left out.
     // Normally this scans only segment files with known damage, and relies on peers to repair any other damage. With a
     // single voter or no leader, such a repair is unlikely, so it scans all files.
     private Revision FindIntactHistory(CancellationToken cancellationToken)
     {
-        var raft = member.Raft;
-        var start = view.Root.Floors.Lowest;
+        var raft = _member.Raft;
+        var start = _view.Root.Floors.Lowest;
         var isRepairUnlikely = raft.Config.Voters.Length == 1 || raft.Leader == NodeId.None;
-        var segments = view.Root.Segments?.Files ?? [];
+        var segments = _view.Root.Segments?.Files ?? [];
         var toScan = segments.Where(segment => isRepairUnlikely || segment.File.Damage != SegmentDamage.None);
         foreach (var segment in toScan)
         {
             cancellationToken.ThrowIfCancellationRequested();
-            using var versions = new VersionCursor(view, segment.FirstRevision, isScan: true);
+            using var versions = new VersionCursor(_view, segment.FirstRevision, isScan: true);
             while (versions.MoveNext() && versions.Row <= segment.LastRow)
             {
                 // An unreadable old version is left out by starting the history at the revision that replaced it.
@@ -106,4 +170,12 @@ internal sealed class OpenBackup(ReadView view, IHostedMember member, ValueReads
             return false;
         }
     }
+}
+
+/// <summary>Thrown when reading a backup that the member has aborted to free memory.</summary>
+internal sealed class BackupAbortedException() : IOException(Reason)
+{
+    public const string Reason =
+        "the store changed so much during the backup that the old data no longer fit in memory; read the backup "
+        + "faster, take it when there are fewer writes, or raise the member's memory limit";
 }

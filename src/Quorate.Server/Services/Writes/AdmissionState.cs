@@ -16,6 +16,7 @@ internal enum AdmissionStep
     Proposal,
     Stamps,
     Leader,
+    Memory,
     Done,
 }
 

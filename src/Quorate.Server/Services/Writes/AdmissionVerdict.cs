@@ -37,6 +37,9 @@ internal enum WaitReason
 
     /// <summary>No leader is known.</summary>
     Leader,
+
+    /// <summary>Earlier puts take the memory for new values; see <see cref="WriteThrottle"/>.</summary>
+    Memory,
 }
 
 /// <summary>The result of admission or of one of its steps: the write is admitted, is rejected, or must wait.</summary>

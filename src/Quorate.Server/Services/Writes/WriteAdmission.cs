@@ -41,6 +41,7 @@ internal sealed class WriteAdmission(
                 AdmissionStep.Proposal => CreateProposal(ref write),
                 AdmissionStep.Stamps => CheckStamps(write),
                 AdmissionStep.Leader => CheckLeader(write),
+                AdmissionStep.Memory => write.Reserved.Cost == 0 ? Admitted : EnterThrottle(ref write),
                 _ => throw new UnreachableException(),
             };
             if (!verdict.IsAdmitted)
@@ -190,4 +191,16 @@ internal sealed class WriteAdmission(
     // If there is still no leader after the wait, the member rejects the proposal.
     private AdmissionVerdict CheckLeader(in AdmissionState write) =>
         member.Raft.Leader == NodeId.None ? WaitOnceFor(WaitReason.Leader, write) : Admitted;
+
+    // A wait that succeeds has entered the throttle already.
+    private AdmissionVerdict EnterThrottle(ref AdmissionState write)
+    {
+        if (write.LastWait != WaitReason.Memory && !quota.Throttle.TryEnter(write.Reserved.Cost))
+        {
+            return WaitFor(WaitReason.Memory);
+        }
+
+        write.Reserved = write.Reserved with { IsInFlight = true };
+        return Admitted;
+    }
 }

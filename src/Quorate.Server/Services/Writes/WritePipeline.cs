@@ -123,6 +123,7 @@ internal sealed class WritePipeline(
     public async ValueTask<Outcome<ApplyResult>> FinishAsync(AdmittedWrite write, ProposeOutcome first)
     {
         var options = write.Proposal.Options;
+        var reserved = write.Reserved;
         Outcome<ApplyResult> outcome = default;
         try
         {
@@ -131,13 +132,15 @@ internal sealed class WritePipeline(
             // A claim (a compaction pin or key reservation) blocked the command. It may end or be revoked.
             if (outcome.Rejected is { Result.Claims: not null })
             {
+                // Other writes must not wait for that claim too.
+                reserved = quota.ExitThrottle(reserved);
                 outcome = await Claims.RetryAsync(write.Proposal, outcome);
             }
         }
         finally
         {
             // A write with an unknown outcome may still be applied, so its space under a policy stays reserved briefly.
-            quota.Release(write.Reserved, isInDoubt: outcome.Rejected?.Effect == Effect.Unknown);
+            quota.Release(reserved, isInDoubt: outcome.Rejected?.Effect == Effect.Unknown);
         }
 
         if (outcome.TryGet(out var result, out _) && result.Pending is not null)
@@ -220,6 +223,7 @@ internal sealed class WritePipeline(
             WaitReason.Prefetch => ApplyPrefetch.RunAsync(reads, write.Command, write.Inputs, options),
             WaitReason.Stamps => WaitForStampsAsync(options),
             WaitReason.Leader => WaitForLeaderAsync(options),
+            WaitReason.Memory => WaitForMemoryAsync(write.Reserved.Cost, options),
             _ => throw new UnreachableException(),
         };
     }
@@ -251,6 +255,12 @@ internal sealed class WritePipeline(
     {
         var mayContinue = await attempts.WaitToPollAsync(options);
         return mayContinue ? null : Failures.Of(RefusalReason.Overloaded);
+    }
+
+    private async ValueTask<Failure?> WaitForMemoryAsync(long bytes, CallOptions options)
+    {
+        var hasEntered = await quota.Throttle.EnterAsync(bytes, options);
+        return hasEntered ? null : Failures.Of(RefusalReason.Overloaded);
     }
 
     private async ValueTask<Failure?> CatchUpAsync(CallOptions options)

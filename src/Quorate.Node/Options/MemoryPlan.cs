@@ -1,0 +1,115 @@
+namespace Quorate.Node;
+
+/// <summary>Divides the memory limit of the process at startup; see docs/operations/sizing.md.</summary>
+/// <remarks>
+/// Fixed memory is reserved. Transient memory has a share, at which a cache evicts or a write waits. Only the store's
+/// lasting memory (keys, versions, leases and users) is measured against a threshold.
+/// </remarks>
+internal sealed class MemoryPlan
+{
+    private const long MiB = 1 << 20;
+
+    // The runtime's data, generation 0, thread stacks, and the buffers of the WAL and of sockets.
+    private const long RuntimeBytes = 44 * MiB;
+
+    // A full table of request ids.
+    private const long RequestIdBytes = 20 * MiB;
+
+    // An in-memory member's WAL keeps entries between checkpoints and for slow followers.
+    private const long MemoryWalBytes = 96 * MiB;
+
+    // The store gets half of what this leaves, and at least a sixth of the limit. No release may lower the result,
+    // because a store that fits today would then reject puts after an upgrade.
+    private const long StoreReserveBytes = 128 * MiB;
+    private const int StoreShareMin = 6;
+
+    // Deleting all keys adds a tombstone for each, but no index entries.
+    private const int HeadroomPercentMin = 75;
+
+    // The bounds of the transient memory are multiples of this unit.
+    private const long UnitBytesMin = 3 * MiB / 2, UnitBytesMax = 16 * MiB;
+    private const int BurstUnits = 4, ValueUnits = 6, LogUnits = 3, EntryCacheUnits = 1;
+    private const int TransientUnits = ValueUnits + LogUnits + EntryCacheUnits;
+
+    private const long SharedCacheBytesMax = 64 * MiB;
+    private const int SharedCacheShare = 8;
+
+    private readonly long _unitBytes = UnitBytesMax;
+
+    /// <param name="options">The settings of the member.</param>
+    /// <param name="limitBytes">The memory that the process may use; null if it is unknown.</param>
+    public MemoryPlan(MemberOptions options, long? limitBytes)
+    {
+        var walBytes = options.InMemory ? MemoryWalBytes : 0;
+        LimitBytes = limitBytes;
+        FixedBytes = RuntimeBytes + RequestIdBytes + walBytes;
+        ValueCacheBytes = options.InMemory ? 0 : options.ValueCacheBytes;
+        if (limitBytes is not { } limit)
+        {
+            return;
+        }
+
+        StoreBytes = Math.Max(limit / StoreShareMin, (limit - StoreReserveBytes - walBytes - ValueCacheBytes) / 2);
+        SharedCacheBytes = ValueCacheBytes == 0 ? 0 : Math.Min(SharedCacheBytesMax, limit / SharedCacheShare);
+
+        var rest = limit - FixedBytes - ValueCacheBytes - StoreBytes;
+        var headroomMin = StoreBytes / 100 * HeadroomPercentMin;
+        _unitBytes = Math.Clamp((rest - headroomMin) / TransientUnits, UnitBytesMin, UnitBytesMax);
+        HeadroomBytes = Math.Max(headroomMin, rest - (TransientUnits * _unitBytes));
+    }
+
+    /// <summary>The memory that the process may use; null if it is unknown.</summary>
+    public long? LimitBytes { get; }
+
+    /// <summary>What the process needs whatever it stores.</summary>
+    public long FixedBytes { get; }
+
+    /// <summary>The lasting memory at which puts stop; <c>long.MaxValue</c> if the limit is unknown.</summary>
+    public long StoreBytes { get; } = long.MaxValue;
+
+    /// <summary>For client requests, the tombstones of deletes, and old data that a backup holds.</summary>
+    public long HeadroomBytes { get; }
+
+    /// <inheritdoc cref="MemberOptions.ValueCacheBytes"/>
+    public long ValueCacheBytes { get; }
+
+    /// <summary>The value cache may grow to this size, less that of the store's records.</summary>
+    public long SharedCacheBytes { get; }
+
+    /// <summary>New puts wait while this many bytes of values await a checkpoint or are in flight.</summary>
+    public long BurstBytes => BurstUnits * _unitBytes;
+
+    /// <summary>At this many bytes of values a checkpoint runs at full speed, so that puts need not wait.</summary>
+    public long CheckpointBytes => BurstBytes / 2;
+
+    /// <summary>New puts also wait while this member has this many bytes of puts in flight.</summary>
+    public long InFlightBytes => _unitBytes;
+
+    /// <summary>
+    /// Apply waits for a checkpoint at this many bytes of values. That is <see cref="BurstBytes"/> plus what two other
+    /// members may have in flight, so it is rare unless this member's disk is slower than theirs.
+    /// </summary>
+    public long ValueBytes => ValueUnits * _unitBytes;
+
+    /// <summary>A follower stops accepting entries while this many bytes wait to be applied.</summary>
+    public long LogBytes => LogUnits * _unitBytes;
+
+    /// <summary>The most bytes of entries that a leader caches for slow followers.</summary>
+    public long EntryCacheBytes => EntryCacheUnits * _unitBytes;
+
+    /// <summary>The sum of all parts. It exceeds a limit that is too small for the settings.</summary>
+    public long TotalBytes =>
+        FixedBytes + ValueCacheBytes + ValueBytes + LogBytes + EntryCacheBytes + StoreBytes + HeadroomBytes;
+
+    /// <summary>The smallest limit in whole MiB that is enough for these settings.</summary>
+    public static long SmallestLimitBytes(MemberOptions options)
+    {
+        var limit = MiB;
+        while (new MemoryPlan(options, limit).TotalBytes is var total && total > limit)
+        {
+            limit = (total + MiB - 1) / MiB * MiB;
+        }
+
+        return limit;
+    }
+}
