@@ -149,7 +149,7 @@ internal sealed unsafe class StateCheckpoint : IDisposable
     /// <summary>Returns all segments of the checkpoint. The caller takes ownership of the new files.</summary>
     public Segment[] TakeSegments()
     {
-        StoreInvariant.Holds(Root is not null, "only a complete checkpoint is adopted");
+        StoreInvariant.Holds(Root is not null, $"an incomplete checkpoint is adopted after {_result.Count} segments");
         _writer.ReleaseOwnership();
         return [.. _result];
     }

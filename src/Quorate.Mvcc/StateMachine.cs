@@ -140,9 +140,11 @@ public sealed class StateMachine : IDisposable
         for (var i = 0; i < entries.Length; i++)
         {
             ref readonly var entry = ref entries[i];
-            StoreInvariant.Holds(
-                entry.Id.Index == _batch.Applied.Index + 1 && entry.Id.Term >= _batch.Applied.Term,
-                "entries are applied in the order of the log, none twice and none left out");
+            if (entry.Id.Index != _batch.Applied.Index + 1 || entry.Id.Term < _batch.Applied.Term)
+            {
+                throw OutOfOrder(entry.Id, _batch.Applied);
+            }
+
             var before = _batch.Revision;
 
             // Track which entry holds each large value, so that a checkpoint can link to the WAL instead of copying it.
@@ -183,6 +185,9 @@ public sealed class StateMachine : IDisposable
         _table.Segments?.Logged.Entry = default;
         _isBroken = false;
         Publish();
+
+        static StoreInvariantException OutOfOrder(AppliedId entry, AppliedId applied) =>
+            new($"entry {entry} is applied out of order, after entry {applied}");
     }
 
     /// <summary>
@@ -272,7 +277,7 @@ public sealed class StateMachine : IDisposable
     internal StateCheckpoint BeginCheckpoint(bool rewrites)
     {
         RequireNotBroken();
-        StoreInvariant.Holds(_table.Segments is not null, "only a state with a record store has checkpoints");
+        StoreInvariant.Holds(_table.Segments is not null, "cannot checkpoint a store without segment files");
         return new StateCheckpoint(this, _table.Segments.TailEnd, rewrites);
     }
 
@@ -285,7 +290,9 @@ public sealed class StateMachine : IDisposable
         _table.BeginBatch(NextBatch);
         var segments = _table.Segments!;
         var root = checkpoint.Root!;
-        StoreInvariant.Holds(checkpoint.Base == segments.Current.Files, "one checkpoint is under way at a time");
+        StoreInvariant.Holds(
+            checkpoint.Base == segments.Current.Files,
+            $"the checkpoint of entry {root.Meta.Applied} overlaps another checkpoint");
         segments.Adopt(checkpoint.TakeSegments(), checkpoint.TailEnd, root.Meta, root.Tables);
         Publish();
         Sweep();
@@ -349,8 +356,16 @@ public sealed class StateMachine : IDisposable
         $"applied={Applied} revision={CurrentRevision} compact={CompactRevision} hash={Hash:x16}";
 
     // Throws if a batch was only partly applied, so that no later operation publishes it.
-    private void RequireNotBroken() => StoreInvariant.Holds(
-        !_isBroken, "nothing is done to the state behind an entry that could not be applied");
+    private void RequireNotBroken()
+    {
+        if (_isBroken)
+        {
+            throw Broken(_batch.Applied);
+        }
+
+        static StoreInvariantException Broken(AppliedId applied) =>
+            new($"the store is used although it failed to apply the entry after {applied}");
+    }
 
     /// <summary>
     /// Prepares an empty state machine to be filled from a snapshot, keys first. The restore is one batch, which

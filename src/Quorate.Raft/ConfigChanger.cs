@@ -9,7 +9,11 @@ internal static class ConfigChanger
     /// <summary>Returns why a change is invalid regardless of the members' progress, or null if it is valid.</summary>
     public static ConfigRefusal? Validate(ClusterConfig current, ClusterConfig target)
     {
-        Invariant.Holds(!target.IsJoint, "a change names the configuration it ends in");
+        if (target.IsJoint)
+        {
+            throw new ArgumentException("The target of a change must not be a joint configuration.", nameof(target));
+        }
+
         if (current.IsJoint)
         {
             return ConfigRefusal.ChangeUnderWay;

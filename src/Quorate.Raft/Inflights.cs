@@ -15,7 +15,11 @@ internal sealed class Inflights(int messagesMax)
 
     public void Add(LogIndex last, long bytes)
     {
-        Invariant.Holds(!IsFull, "an append is sent only while the window has room");
+        if (IsFull)
+        {
+            throw Full(Count);
+        }
+
         if (Count == _ring.Length)
         {
             Grow();
@@ -24,6 +28,9 @@ internal sealed class Inflights(int messagesMax)
         _ring[(_head + Count) % _ring.Length] = (last, bytes);
         Count++;
         Bytes += bytes;
+
+        static InvariantViolationException Full(int count) =>
+            new($"an append is sent although the limit of {count} appends in flight is reached");
     }
 
     /// <summary>Removes the appends that end at or before <paramref name="acknowledged"/>.</summary>

@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using System.Runtime.CompilerServices;
 
 namespace Quorate.Raft;
 
@@ -10,13 +11,25 @@ public static class Invariant
 {
     /// <summary>Throws when an invariant does not hold.</summary>
     /// <param name="condition">The condition that must be true.</param>
-    /// <param name="because">The invariant, stated as a positive sentence.</param>
+    /// <param name="because">What is wrong if it is false. It must not contain a key, value or credential.</param>
     /// <exception cref="InvariantViolationException">The condition is false. Never catch this.</exception>
     public static void Holds([DoesNotReturnIf(false)] bool condition, string because)
     {
         if (!condition)
         {
             throw new InvariantViolationException(because);
+        }
+    }
+
+    /// <summary>Throws when an invariant does not hold, and only then formats the message.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    internal static void Holds(
+        [DoesNotReturnIf(false)] bool condition,
+        [InterpolatedStringHandlerArgument(nameof(condition))] InvariantMessage because)
+    {
+        if (!condition)
+        {
+            throw new InvariantViolationException(because.ToString());
         }
     }
 }

@@ -112,8 +112,15 @@ internal sealed class Progress(
 
         Match = acknowledged;
         Next = LogIndex.Max(Next, acknowledged.Next);
-        Invariant.Holds(Match < Next, "an acknowledged entry is never the next to send");
+        if (Match >= Next)
+        {
+            throw Overlap(this);
+        }
+
         return true;
+
+        static InvariantViolationException Overlap(Progress peer) =>
+            new($"{peer.Id} has match index {peer.Match}, but its next index is {peer.Next}");
     }
 
     /// <summary>

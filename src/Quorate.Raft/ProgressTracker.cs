@@ -168,7 +168,11 @@ internal sealed class ProgressTracker
     private ulong ValueOf(NodeId voter, Measure measure)
     {
         var peer = Find(voter);
-        Invariant.Holds(peer is not null, "the leader knows the progress of every voter");
+        if (peer is null)
+        {
+            throw Untracked(voter);
+        }
+
         return measure switch
         {
             Measure.Match => peer.Match.Value,
@@ -178,5 +182,8 @@ internal sealed class ProgressTracker
             Measure.IsNear => peer.IsFar ? 0UL : 1,
             _ => peer.EchoedRound,
         };
+
+        static InvariantViolationException Untracked(NodeId voter) =>
+            new($"the leader does not track the progress of voter {voter}");
     }
 }

@@ -117,15 +117,15 @@ public sealed partial class RaftCore
 
     private void RequireCommittedEqual(EntryId id)
     {
-        // This runs for every append, so build the message only on a violation.
         if (_log.TryTermAt(id.Index, out var term) && term != id.Term)
         {
-            Invariant.Holds(
-                false,
-                $"a committed entry is never replaced, and the leader sends {id} in the place of one. A majority has "
-                + "come back with less than it had acknowledged (data directories restored, or lost?). Stop all "
-                + "members before more is lost, and compare what they hold with: quorate recover");
+            throw Replaced(id, term);
         }
+
+        static InvariantViolationException Replaced(EntryId id, Term committed) => new(
+            $"the leader sends entry {id}, but an entry of term {committed} is committed at that index. A majority has "
+            + "lost writes that it had acknowledged, perhaps because data directories were restored or lost. Stop all "
+            + "members before more is lost, and compare their data with: quorate recover");
     }
 
     // Truncate only on a conflict: a delayed old append is a prefix of our log, and must not shorten it.
@@ -154,8 +154,11 @@ public sealed partial class RaftCore
     // Drops the entries that conflict with the leader's log, and what the next Ready would have reported about them.
     private void TruncateFrom(LogIndex first)
     {
-        Invariant.Holds(first > _commit, "only what is not committed is truncated");
-        Invariant.Holds(_role is RoleState.Follower, "a leader never truncates its log (thesis 3.6.1)");
+        Invariant.Holds(
+            first > _commit, $"the log is truncated from index {first}, but it is committed up to {_commit}");
+        Invariant.Holds(
+            _role is RoleState.Follower,
+            $"only a follower may truncate its log (thesis 3.6.1), but a {_role.Role} truncates from index {first}");
         Report(new RaftFact.LogTruncated(first, _log.LastIndex));
         var configBefore = _log.Config;
 
@@ -237,8 +240,15 @@ public sealed partial class RaftCore
     {
         if (commit > _commit)
         {
-            Invariant.Holds(commit <= _log.LastIndex, "only what is in the log commits");
+            if (commit > _log.LastIndex)
+            {
+                throw BeyondLog(commit, _log.LastIndex);
+            }
+
             _commit = commit;
         }
+
+        static InvariantViolationException BeyondLog(LogIndex commit, LogIndex last) =>
+            new($"commit index {commit} is beyond the last log index {last}");
     }
 }

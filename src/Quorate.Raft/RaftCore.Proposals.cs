@@ -17,7 +17,10 @@ public sealed partial class RaftCore
         ArgumentNullException.ThrowIfNull(proposals);
         foreach (var proposal in proposals)
         {
-            Invariant.Holds(proposal.Kind == EntryKind.Command, "a shell proposes commands");
+            if (proposal.Kind != EntryKind.Command)
+            {
+                throw new ArgumentException("Every proposal must be a command.", nameof(proposals));
+            }
         }
 
         if (_role is RoleState.Leader leader)

@@ -92,8 +92,10 @@ public sealed partial class RaftCore
     public void TrimPrefix(LogIndex upTo, SnapshotMetadata snapshot)
     {
         ArgumentNullException.ThrowIfNull(snapshot);
-        Invariant.Holds(upTo <= snapshot.Last.Index, "only what a snapshot holds is trimmed");
-        Invariant.Holds(snapshot.Last.Index <= _applied, "a snapshot holds what is applied");
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(upTo, snapshot.Last.Index);
+        Invariant.Holds(
+            snapshot.Last.Index <= _applied,
+            $"the snapshot ends at {snapshot.Last}, but entries are applied only up to {_applied}");
         if (_snapshot is null || snapshot.Last.Index > _snapshot.Last.Index)
         {
             _snapshot = snapshot;
@@ -212,7 +214,9 @@ public sealed partial class RaftCore
 
     private void OfferSnapshot(Progress peer)
     {
-        Invariant.Holds(_snapshot is not null, "a log that was trimmed has a snapshot");
+        Invariant.Holds(
+            _snapshot is not null,
+            $"the log starts after {_log.Before}, but there is no snapshot to send to {peer.Id}");
         peer.BecomeSnapshot(_snapshot.Last);
         Report(new RaftFact.SnapshotOffered(peer.Id, _snapshot.Last));
     }

@@ -222,7 +222,7 @@ public sealed partial class RaftCore
     /// <summary>Becomes a follower in the current or a higher term. <paramref name="leader"/> may be none.</summary>
     private void BecomeFollower(Term term, NodeId leader, string because)
     {
-        Invariant.Holds(term >= _hard.Term, "the term never goes back");
+        Invariant.Holds(term >= _hard.Term, $"the term falls from {_hard.Term} to {term}");
         RejectPendingReads(RefusalReason.NoLeader);
         if (_role is RoleState.Leader led)
         {

@@ -178,8 +178,15 @@ public sealed partial class RaftCore
     /// <summary>Reports that every entry up to this one is applied.</summary>
     public void Applied(LogIndex upTo)
     {
-        Invariant.Holds(upTo <= _handedToApply, "only what was handed out is applied");
+        if (upTo > _handedToApply)
+        {
+            throw NotReleased(upTo, _handedToApply);
+        }
+
         _applied = LogIndex.Max(_applied, upTo);
+
+        static InvariantViolationException NotReleased(LogIndex applied, LogIndex released) =>
+            new($"applied index {applied} is beyond the last index released for apply, {released}");
     }
 
     internal NodeId Self => _self;

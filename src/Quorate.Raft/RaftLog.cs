@@ -63,15 +63,29 @@ internal sealed class RaftLog
 
     public EntryHeader HeaderAt(LogIndex index)
     {
-        Invariant.Holds(Holds(index), "a header is asked of an entry in the log");
+        if (!Holds(index))
+        {
+            throw NotInLog(this, index);
+        }
+
         return SlotOf(index).Header;
+
+        static ArgumentOutOfRangeException NotInLog(RaftLog log, LogIndex index) =>
+            new(nameof(index), $"Entry {index} is not in the log, which holds {log.First}..{log.LastIndex}.");
     }
 
     /// <summary>The id of an entry in the log, or of the entry just before its first.</summary>
     public EntryId IdAt(LogIndex index)
     {
-        Invariant.Holds(TryTermAt(index, out var term), "an id is asked of an entry in the log");
+        if (!TryTermAt(index, out var term))
+        {
+            throw NotInLog(this, index);
+        }
+
         return new EntryId(term, index);
+
+        static InvariantViolationException NotInLog(RaftLog log, LogIndex index) =>
+            new($"entry {index} is not in the log, which holds {log.First}..{log.LastIndex}");
     }
 
     /// <summary>
@@ -152,8 +166,11 @@ internal sealed class RaftLog
     public void Append(EntryHeader header)
     {
         var last = Last;
-        Invariant.Holds(header.Id.Index == last.Index.Next, "entries stand one behind the other");
-        Invariant.Holds(header.Id.Term >= last.Term, "terms never fall along the log");
+        if (header.Id.Index != last.Index.Next || header.Id.Term < last.Term)
+        {
+            throw OutOfOrder(header.Id, last);
+        }
+
         var end = EndOf(last.Index) + header.Length;
         if (_count == _slots.Length)
         {
@@ -162,19 +179,25 @@ internal sealed class RaftLog
 
         At(_count) = new Slot(header, end);
         _count++;
+
+        static InvariantViolationException OutOfOrder(EntryId entry, EntryId last) =>
+            new($"entry {entry} cannot follow entry {last} in the log");
     }
 
     /// <summary>Adds a configuration, which takes effect immediately.</summary>
     public void AddConfig(ConfigEntry config)
     {
-        Invariant.Holds(config.Index > _configs[^1].Index, "configurations stand in the order of the log");
+        Invariant.Holds(
+            config.Index > _configs[^1].Index,
+            $"the configuration at index {config.Index} is added after the one at index {_configs[^1].Index}");
         _configs.Add(config);
     }
 
     /// <summary>Drops the tail from <paramref name="first"/> on, and the configurations in it.</summary>
     public void TruncateFrom(LogIndex first)
     {
-        Invariant.Holds(Holds(first), "only what is in the log is truncated");
+        Invariant.Holds(
+            Holds(first), $"cannot truncate from index {first}, because the log holds {First}..{LastIndex}");
         _count = (int)(first - First);
         while (_configs.Count > 1 && _configs[^1].Index >= first)
         {

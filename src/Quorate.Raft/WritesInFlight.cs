@@ -76,7 +76,11 @@ internal sealed class WritesInFlight(HardState hardState, LogIndex persisted)
     /// </summary>
     public bool TryAcknowledge(WriteId upTo)
     {
-        Invariant.Holds(upTo <= Newest, "only a write that was handed out is acknowledged");
+        if (upTo > Newest)
+        {
+            throw NotSubmitted(upTo, Newest);
+        }
+
         if (upTo <= Acknowledged)
         {
             return false;
@@ -96,6 +100,9 @@ internal sealed class WritesInFlight(HardState hardState, LogIndex persisted)
         }
 
         return true;
+
+        static InvariantViolationException NotSubmitted(WriteId write, WriteId newest) =>
+            new($"write {write} is acknowledged, but the last one submitted is {newest}");
     }
 
     /// <summary>

@@ -34,7 +34,11 @@ public static class EntryRecord
     /// <summary>Writes a record, which fills <paramref name="target"/> exactly.</summary>
     public static void Write(Span<byte> target, GroupId group, EntryHeader header, ReadOnlySpan<byte> payload)
     {
-        Invariant.Holds(header.Length == SizeOf(payload.Length), "an entry's length is that of its record");
+        if (header.Length != SizeOf(payload.Length))
+        {
+            throw new ArgumentException("The header's length must be that of the whole record.", nameof(header));
+        }
+
         WriteKind(target, group, (byte)header.Kind, header.Id, header.Proposal, payload);
     }
 
@@ -78,7 +82,11 @@ public static class EntryRecord
     internal static void WriteKind(
         Span<byte> target, GroupId group, byte kind, EntryId id, ProposalId proposal, ReadOnlySpan<byte> payload)
     {
-        Invariant.Holds(target.Length == SizeOf(payload.Length), "a record fills its place");
+        if (target.Length != SizeOf(payload.Length))
+        {
+            throw new ArgumentException("The target must be exactly as long as the record.", nameof(target));
+        }
+
         BinaryPrimitives.WriteUInt32LittleEndian(target, group.Value);
         BinaryPrimitives.WriteUInt32LittleEndian(target[KindOffset..], kind);
         BinaryPrimitives.WriteUInt64LittleEndian(target[TermOffset..], id.Term.Value);

@@ -62,7 +62,11 @@ public sealed class LogArena
     /// </summary>
     public Span<byte> Reserve(EntryId id, int length)
     {
-        Invariant.Holds(_count == 0 || id.Index == Last.Next, "records enter the arena in the order of the log");
+        if (_count != 0 && id.Index != Last.Next)
+        {
+            throw OutOfOrder(id, Last);
+        }
+
         if (_count == 0)
         {
             First = id.Index;
@@ -74,6 +78,9 @@ public sealed class LogArena
         chunk.Used += length;
         chunk.LastIndex = id.Index;
         return chunk.Bytes.AsSpan(chunk.Used - length, length);
+
+        static InvariantViolationException OutOfOrder(EntryId entry, LogIndex last) =>
+            new($"entry {entry} cannot follow index {last} in the entry cache");
     }
 
     /// <summary>The record of an entry; false when it is gone, was replaced, or never was here.</summary>

@@ -157,7 +157,7 @@ public sealed class LogStore
     internal void Apply(PartPlan plan)
     {
         var fault = _table.Begin(plan.Marker, plan.Part.Base, plan.Places.Count > 0);
-        Invariant.Holds(fault is null, "a frame fits the log it was made for");
+        Invariant.Holds(fault is null, $"a WAL frame that was just written does not fit the log: {fault}");
         foreach (var place in plan.Places)
         {
             _table.Add(place);

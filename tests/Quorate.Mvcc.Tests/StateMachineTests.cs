@@ -184,7 +184,9 @@ public sealed class StateMachineTests
         using var store = new StoreDriver();
         var skipped = new CommittedEntry(new AppliedId(1, 2), CommittedKind.Noop, default, false);
 
-        Assert.Throws<StoreInvariantException>(() => store.State.ApplyBatch([skipped], store));
+        var violation = Assert.Throws<StoreInvariantException>(() => store.State.ApplyBatch([skipped], store));
+
+        Assert.Contains("entry 2@1 is applied out of order, after entry 0@0", violation.Message);
     }
 
     [Fact]

@@ -220,7 +220,7 @@ internal sealed class CommandApplier(WriteBatch batch)
             CompactCommand compact => new ApplyResult { Error = new FloorApplier(batch).Compact(compact) },
             MemberPublishCommand publish => new ApplyResult { Error = Publish(publish) },
             FeatureLevelCommand level => new ApplyResult { Error = RaiseLevel(level) },
-            _ => throw new StoreInvariantException("the reader gives only commands that apply knows"),
+            _ => throw new StoreInvariantException($"cannot apply a command of type {command.GetType().Name}"),
         };
     }
 

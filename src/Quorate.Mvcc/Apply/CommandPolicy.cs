@@ -17,7 +17,8 @@ internal static class CommandPolicy
     /// <param name="view">The current state. It may be null unless <see cref="NeedsView"/> is true.</param>
     public static bool Allows(UserPermissions user, Command command, ReadView? view)
     {
-        StoreInvariant.Holds(view is not null || !NeedsView(user, command), "the policy gets the state that it needs");
+        StoreInvariant.Holds(
+            view is not null || !NeedsView(user, command), $"authorizing a {command.GetType().Name} needs a read view");
         var claims = view is null ? ClaimTable.Empty : SharedClaims(view.Claims, view.Root.FeatureLevel);
         return new Check(user, view?.Root.Leased ?? default, claims).Allows(command);
     }

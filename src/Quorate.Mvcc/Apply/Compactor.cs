@@ -244,7 +244,9 @@ internal sealed unsafe class Compactor(KvTable table)
         _log.Replace(_at, targetParts + taken, CollectionsMarshal.AsSpan(replacements));
         if (_runParts == 0)
         {
-            StoreInvariant.Holds(_target is null || _target.Used == _target.Capacity, "what is kept is what is moved");
+            StoreInvariant.Holds(
+                _target is null || _target.Used == _target.Capacity,
+                $"compaction moved {_target!.Used} bytes into a chunk that was sized for {_target.Capacity}");
 
             // Resume the pass after the new chunk. There is none if no record survived.
             _at += _target is null ? 0 : 1;
@@ -263,7 +265,11 @@ internal sealed unsafe class Compactor(KvTable table)
             bytesLeft -= record->Bytes;
             if (_floors.Keeps(record))
             {
-                StoreInvariant.Holds(_target is not null, "what is kept has somewhere to go");
+                if (_target is null)
+                {
+                    throw NoTarget(record->ModRevision);
+                }
+
                 Move(record, _target);
             }
             else
@@ -273,6 +279,9 @@ internal sealed unsafe class Compactor(KvTable table)
         }
 
         return offset;
+
+        static StoreInvariantException NoTarget(long revision) =>
+            new($"compaction has no target chunk for a live record of revision {revision}");
     }
 
     private void Move(Record* record, RecordChunk target)

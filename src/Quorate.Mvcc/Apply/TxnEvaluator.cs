@@ -151,7 +151,7 @@ internal struct TxnEvaluator(
 
     private readonly PutReader PutOf(Step step) => PutReader.TryRead(body.Span[step.Body], out var put)
         ? put
-        : throw new StoreInvariantException("only well-formed transactions are applied");
+        : throw new StoreInvariantException("cannot decode a put of a transaction that was validated");
 
     private readonly RangeQuery RangeOf(Step step) => new CommandReader(body[step.Body]).ReadWholeRange()!.Value;
 

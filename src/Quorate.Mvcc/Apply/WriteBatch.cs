@@ -139,7 +139,10 @@ internal sealed unsafe class WriteBatch(KvTable table, StateMachineOptions optio
     /// <summary>Undoes the current entry, which has failed to read a stored value.</summary>
     public void RollBackEntry()
     {
-        StoreInvariant.Holds(_changes == 0, "an entry reads all stored values before it writes");
+        StoreInvariant.Holds(
+            _changes == 0,
+            $"cannot roll back the entry after {Applied} to retry a failed read, because it has made {_changes} "
+            + $"changes");
         _hash = _hashBeforeEntry;
     }
 

@@ -43,7 +43,10 @@ public static class CommandCodec
         var headBytes = head.Write(target, CommandWriter.KindOf(command), stamp);
         var writer = new CommandWriter(target[headBytes..]);
         writer.WriteBody(command);
-        StoreInvariant.Holds(writer.Remaining == 0, "the length computed for a command is the length written");
+        if (writer.Remaining != 0)
+        {
+            throw new ArgumentException("The target is longer than the encoded command.", nameof(target));
+        }
     }
 
     /// <summary>Encodes a command into a new array.</summary>

@@ -118,11 +118,17 @@ internal unsafe struct KeyCursor
 
     private IndexNode* Descend(IndexNode* node, int at)
     {
-        StoreInvariant.Holds(_depth < DepthMax, "the index is less than 16 levels high");
+        if (_depth >= DepthMax)
+        {
+            throw TooDeep();
+        }
+
         _nodes[_depth] = (ulong)node;
         _places[_depth] = at;
         _depth++;
         return IndexNode.Child(node, at);
+
+        static StoreInvariantException TooDeep() => new($"the key index is more than {DepthMax} levels deep");
     }
 
     private void DescendLeft(IndexNode* node)

@@ -9,7 +9,7 @@ internal sealed unsafe partial class KeyIndex
     /// <summary>Fills an empty tree from leaf values whose keys are unique and ascending.</summary>
     public void Build(ReadOnlySpan<ulong> values)
     {
-        StoreInvariant.Holds(_root is null, "a tree is built where there is none");
+        StoreInvariant.Holds(_root is null, $"cannot bulk load {values.Length} keys into an index that is not empty");
         var level = new List<Split>((values.Length / BuiltCount) + 1);
         for (var at = 0; at < values.Length; at += BuiltCount)
         {

@@ -9,7 +9,7 @@ internal sealed unsafe partial class KeyIndex
     /// <summary>Removes a key, which must exist.</summary>
     public void Remove(ReadOnlySpan<byte> key)
     {
-        StoreInvariant.Holds(_root is not null, "a key that is removed is in the index");
+        StoreInvariant.Holds(_root is not null, "cannot remove a key from an empty index");
         _root = RemoveUnder(_root, key);
         while (_root is not null && !IsLeaf(_root) && _root->Head.Count == 1)
         {
@@ -29,7 +29,7 @@ internal sealed unsafe partial class KeyIndex
         if (IsLeaf(node))
         {
             var place = LowerBound(node, key, out var exact);
-            StoreInvariant.Holds(exact, "a key that is removed is in the index");
+            StoreInvariant.Holds(exact, "cannot remove a key that is not in the index");
             RemoveEntry(node, place);
             return NodeOrNull(node);
         }

@@ -133,8 +133,15 @@ internal sealed unsafe partial class KeyIndex(IRecordChunks records, IndexMemory
     public static bool IsLeaf(IndexNode* node)
     {
         var kind = node->Head.Kind;
-        StoreInvariant.Holds(kind is BlockKind.Leaf or BlockKind.Inner, "a root reaches only nodes that are alive");
+        if (kind is not (BlockKind.Leaf or BlockKind.Inner))
+        {
+            throw NotANode(kind);
+        }
+
         return kind == BlockKind.Leaf;
+
+        static StoreInvariantException NotANode(BlockKind kind) =>
+            new($"the key index points to freed or overwritten memory, whose block kind is {kind}");
     }
 
     /// <summary>Frees all memory. There must be no readers left.</summary>

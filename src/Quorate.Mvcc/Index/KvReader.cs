@@ -102,7 +102,11 @@ internal readonly unsafe struct KvReader(
             return default;
         }
 
-        StoreInvariant.Holds(scope is null || scope.CanRead(key, rangeEnd), "a range is authorized before it is read");
+        if (scope is not null && !scope.CanRead(key, rangeEnd))
+        {
+            throw new OutOfScopeException();
+        }
+
         return (KeyCursor.Seek(index, root, key), isFromKey ? default : KeyCursor.Seek(index, root, rangeEnd));
     }
 

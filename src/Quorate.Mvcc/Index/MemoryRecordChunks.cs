@@ -58,7 +58,7 @@ internal sealed unsafe class MemoryRecordChunks(int chunkBytes, bool poison) : I
 
     public void Drop(RecordChunk chunk)
     {
-        StoreInvariant.Holds(_chunks[chunk.Number] == chunk, "a chunk is dropped once");
+        StoreInvariant.Holds(_chunks[chunk.Number] == chunk, $"record chunk {chunk.Number} is freed twice");
         _chunks[chunk.Number] = null;
         _addresses[chunk.Number] = 0;
         _freeNumbers.Push(chunk.Number);

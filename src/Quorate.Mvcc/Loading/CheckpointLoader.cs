@@ -70,7 +70,9 @@ internal sealed class CheckpointLoader : IDisposable
     {
         var state = _state!;
         var root = _checkpoint.Root;
-        StoreInvariant.Holds(_loaded.Count == root.Segments.Count, "all segments are loaded before the state is used");
+        StoreInvariant.Holds(
+            _loaded.Count == root.Segments.Count,
+            $"the checkpoint is used after loading only {_loaded.Count} of its {root.Segments.Count} segments");
         state.Table.Segments!.Restore([.. _loaded], root.Meta, root.Tables);
         _checkpoint.ReleaseOwnership();
         state.EndRestore(root.Meta, root.Tables);

@@ -33,10 +33,24 @@ public sealed unsafe class TailView : IDisposable
     /// Creates a preview of the store with the log entries in <c>tail</c> applied on top of <c>view</c>. The entries
     /// must not request the results of their commands, because the preview cannot deliver results.
     /// </summary>
-    /// <returns>Null if the entries touch too much data to copy, or contain a command unknown to this build.</returns>
+    /// <returns>
+    /// Null if the entries do not follow the view, touch too much data to copy, or contain a command unknown to this
+    /// build.
+    /// </returns>
     public static TailView? TryOpen(ReadView view, CommittedEntry[] tail)
     {
         ArgumentNullException.ThrowIfNull(view);
+        ArgumentNullException.ThrowIfNull(tail);
+        if (tail.Any(static entry => entry.WantsResult))
+        {
+            throw new ArgumentException("A preview cannot deliver the results of its entries.", nameof(tail));
+        }
+
+        if (!Follows(tail, view.Applied))
+        {
+            return null;
+        }
+
         TailView? opened = null;
         try
         {
@@ -103,6 +117,23 @@ public sealed unsafe class TailView : IDisposable
 
     /// <inheritdoc/>
     public void Dispose() => _copy.Dispose();
+
+    // A request reads the entries after it has opened its view. If the node has joined another cluster in between, they
+    // come from an unrelated log.
+    private static bool Follows(CommittedEntry[] tail, AppliedId applied)
+    {
+        foreach (var entry in tail)
+        {
+            if (entry.Id.Index != applied.Index + 1 || entry.Id.Term < applied.Term)
+            {
+                return false;
+            }
+
+            applied = entry.Id;
+        }
+
+        return true;
+    }
 
     // Returns the keys that applying the entries depends on or changes.
     private static SpanSet FindTouched(ReadView view, CommittedEntry[] tail)
@@ -204,6 +235,6 @@ public sealed unsafe class TailView : IDisposable
     private sealed class NoResults : IApplySink
     {
         public void Completed(int ordinal, ApplyResult result) =>
-            throw new StoreInvariantException("nobody waits for an entry that is applied to a copy");
+            throw new StoreInvariantException($"entry {ordinal} of a batch returned a result from a copy of the store");
     }
 }

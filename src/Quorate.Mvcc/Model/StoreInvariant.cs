@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using System.Runtime.CompilerServices;
 
 namespace Quorate.Mvcc;
 
@@ -8,13 +9,26 @@ namespace Quorate.Mvcc;
 internal static class StoreInvariant
 {
     /// <summary>
-    /// Throws if an invariant of the store is violated. <paramref name="because"/> states the invariant.
+    /// Throws if an invariant of the store is violated. <paramref name="because"/> says what is wrong, and must
+    /// not contain a key, value or credential.
     /// </summary>
     public static void Holds([DoesNotReturnIf(false)] bool condition, string because)
     {
         if (!condition)
         {
             throw new StoreInvariantException(because);
+        }
+    }
+
+    /// <summary>Throws when an invariant does not hold, and only then formats the message.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public static void Holds(
+        [DoesNotReturnIf(false)] bool condition,
+        [InterpolatedStringHandlerArgument(nameof(condition))] InvariantMessage because)
+    {
+        if (!condition)
+        {
+            throw new StoreInvariantException(because.ToString());
         }
     }
 }

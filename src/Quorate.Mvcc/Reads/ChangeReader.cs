@@ -65,7 +65,10 @@ internal sealed unsafe class ChangeReader : IDisposable
     /// </param>
     public static ChangeReader OfLog(ReadView view, long from, long oldest)
     {
-        StoreInvariant.Holds(from >= oldest && oldest >= view.HistoryStart, "only intact history is read");
+        StoreInvariant.Holds(
+            from >= oldest && oldest >= view.HistoryStart,
+            $"changes are read from revision {from}, but the compact revision is {oldest} and intact history starts "
+            + $"at {view.HistoryStart}");
         return OfLogWithGaps(view, from, oldest);
     }
 
@@ -177,7 +180,11 @@ internal sealed unsafe class ChangeReader : IDisposable
 
     private StoredChange Change(Record* record, bool withBefore)
     {
-        StoreInvariant.Holds(_view.Shows(Record.Key(record)), "a change is authorized before it is read");
+        if (!_view.Shows(Record.Key(record)))
+        {
+            throw new OutOfScopeException();
+        }
+
         var before = withBefore ? FindPrevious(record) : null;
         return new StoredChange
         {

@@ -162,6 +162,7 @@ public sealed class ReadView : IDisposable
     /// Runs a read-only transaction (<see cref="TxnCommand.OnlyReads"/>), with the same result as if it went through
     /// the log.
     /// </summary>
+    /// <exception cref="ArgumentException">The transaction has an operation that is not a read.</exception>
     public ApplyResult Run(TxnCommand txn)
     {
         ArgumentNullException.ThrowIfNull(txn);
@@ -175,7 +176,11 @@ public sealed class ReadView : IDisposable
     /// </summary>
     internal ApplyResult Plan(TxnCommand txn)
     {
-        StoreInvariant.Holds(txn.OnlyReads(), "a view can only be read");
+        if (!txn.OnlyReads())
+        {
+            throw new ArgumentException("A view can run only a transaction that consists of reads.", nameof(txn));
+        }
+
         var root = Root;
         var conditions = new TxnConditions(Reader, root.Revision);
         var succeeded = conditions.Holds(txn.Compares);
@@ -285,11 +290,7 @@ public sealed class ReadView : IDisposable
         }
     }
 
-    private StoreRoot WholeRoot()
-    {
-        StoreInvariant.Holds(Scope is null, "only an unrestricted view reads the whole store");
-        return Root;
-    }
+    private StoreRoot WholeRoot() => Scope is null ? Root : throw new OutOfScopeException();
 
     // Returns the set's next version and its value's length, or null at the end. `reads` decides, by revision and
     // sub-revision, whether to load the value. A retained version is one that the store's compact revision would

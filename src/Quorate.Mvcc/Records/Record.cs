@@ -69,7 +69,11 @@ internal unsafe struct Record
     /// <summary>Creates a header with only the key and value lengths set.</summary>
     public Record(int keyLength, int valueLength)
     {
-        StoreInvariant.Holds((uint)keyLength < EndFlag, "a key is shorter than 256 MiB");
+        if ((uint)keyLength >= EndFlag)
+        {
+            throw new ArgumentException("A key must be shorter than 256 MiB.", nameof(keyLength));
+        }
+
         _keyLengthAndFlags = (uint)keyLength;
         ValueLength = valueLength;
     }

@@ -39,8 +39,15 @@ internal sealed record Segment(
     public int OrdinalOf(long row)
     {
         var ordinal = Rows is null ? row - FirstRow : Array.BinarySearch(Rows, row);
-        StoreInvariant.Holds((ulong)ordinal < (ulong)Offsets.Length, "every version that can be read has a value");
+        if ((ulong)ordinal >= (ulong)Offsets.Length)
+        {
+            throw NoValue(this, row);
+        }
+
         return (int)ordinal;
+
+        static StoreInvariantException NoValue(Segment segment, long row) =>
+            new($"segment {segment.Info.Id} has no value for row {row}, which is still readable");
     }
 
     /// <summary>The inverse of <see cref="OrdinalOf"/>.</summary>

@@ -17,7 +17,11 @@ internal static class StampList
     /// </summary>
     public static IEnumerable<SavedStamp> Read(ReadView view)
     {
-        StoreInvariant.Holds(view.Scope is null, "only an unrestricted view reads all stamps");
+        if (view.Scope is not null)
+        {
+            throw new OutOfScopeException();
+        }
+
         var scan = new RecordScan(view.Root.Records);
         while (Next(view.Root, ref scan) is { } stamp)
         {

@@ -82,11 +82,18 @@ internal sealed class StateWriter
     /// </summary>
     public static Span<byte> Row(IBufferWriter<byte> target, int bytes, out Span<byte> body)
     {
-        StoreInvariant.Holds(bytes is > 0 and <= StateFormat.RowBytesMax, "a row has a length that a reader takes");
+        if (bytes is <= 0 or > StateFormat.RowBytesMax)
+        {
+            throw InvalidLength(bytes);
+        }
+
         var span = target.GetSpan(sizeof(uint) + bytes)[..(sizeof(uint) + bytes)];
         BinaryPrimitives.WriteInt32LittleEndian(span, bytes);
         body = span[sizeof(uint)..];
         return span;
+
+        static InvalidOperationException InvalidLength(int bytes) =>
+            new($"A snapshot row must have 1 to {StateFormat.RowBytesMax} bytes, but this one has {bytes}.");
     }
 
     public int Commit(IBufferWriter<byte> target, ReadOnlySpan<byte> span)

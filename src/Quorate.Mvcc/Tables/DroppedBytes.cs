@@ -22,7 +22,7 @@ internal sealed unsafe class DroppedBytes
         {
             var low = from.Of(starts[at]);
             var high = to.Of(starts[at]);
-            StoreInvariant.Holds(low <= high, "a floor never falls");
+            StoreInvariant.Holds(low <= high, $"the compact revision of a key range falls from {low} to {high}");
             if (low < high)
             {
                 _raised.Add((starts[at], starts.ElementAtOrDefault(at + 1), low, high));

@@ -23,15 +23,22 @@ internal static class CommittedEntries
     public static CommittedEntry Of(ReadOnlyMemory<byte> record)
     {
         var whole = EntryRecord.TryRead(record.Span, out var header, out var payload);
-        Invariant.Holds(whole, "a record that was read from the log is whole");
+        if (!whole)
+        {
+            throw Unreadable(record.Length);
+        }
+
         return Of(header.Id, header.Kind, record.Slice(EntryRecord.PayloadOffset, payload.Length), wantsResult: false);
+
+        static InvariantViolationException Unreadable(int bytes) =>
+            new($"a record of {bytes} bytes that the WAL has verified is truncated or fails its checksum");
     }
 
     /// <summary>The configuration that an entry carries.</summary>
     public static ClusterConfig ReadConfig(ReadOnlySpan<byte> payload)
     {
         var good = ClusterConfig.TryRead(payload, out var config);
-        Invariant.Holds(good, "a committed configuration can be read");
+        Invariant.Holds(good, $"cannot decode a committed configuration of {payload.Length} bytes");
         return config!;
     }
 

@@ -24,7 +24,9 @@ internal sealed class LogRanges(LogStore store)
             var rest = new EntryRange(range.First + records.Count, range.Last);
             if (!store.TryRead(rest, ReadBytesMax, records))
             {
-                Invariant.Holds(store.Before.Index >= range.Last, "committed entries are in the log, or a snapshot is");
+                Invariant.Holds(
+                    store.Before.Index >= range.Last,
+                    $"committed entries {rest} are not in the WAL, which starts after {store.Before}");
                 return false;
             }
         }

@@ -267,7 +267,7 @@ public sealed partial class NodeHost : IHostedMember, IDisposable
             }
             else if (!TrySchedule(new PendingStep(step, waiter)))
             {
-                waiter.Completed(StoppingOutcome);
+                waiter.Completed(ExplainRejection(member));
             }
         });
     }
@@ -302,12 +302,12 @@ public sealed partial class NodeHost : IHostedMember, IDisposable
     {
         lock (_gate)
         {
-            if (_isStopping)
+            // A request to change the identity can coincide with a repair. The first one wins.
+            if (_isStopping || _pending is not null)
             {
                 return false;
             }
 
-            Invariant.Holds(_pending is null, "a member lets itself be taken to one next identity only");
             _pending = step;
         }
 

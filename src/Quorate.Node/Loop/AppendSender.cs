@@ -66,7 +66,8 @@ internal sealed class AppendSender(
         }
 
         Invariant.Holds(
-            read.Records.Count > 0 && read.Records.Count <= append.Range.Count, "a start of the range was read back");
+            read.Records.Count > 0 && read.Records.Count <= append.Range.Count,
+            $"reading entries {append.Range} from the WAL returned {read.Records.Count} records");
         var end = append.Range.First + (read.Records.Count - 1);
         if (end < core.First)
         {
@@ -76,7 +77,7 @@ internal sealed class AppendSender(
         var last = core.HeaderAt(end).Id;
         Invariant.Holds(
             EntryRecord.TryRead(read.Records[^1].Span, out var header, out _) && header.Id == last,
-            "the disk holds the entries that our log names");
+            $"the WAL returned entry {header.Id} instead of entry {last}");
         var commit = LogIndex.Min(append.Commit, last.Index);
         link.SendAppend(append with { Last = last, Commit = commit }, read.Records);
         return true;

@@ -239,7 +239,9 @@ internal sealed class ApplyLoop : IApplySink, IDisposable
 
         if (work.Snapshot is { } snapshot)
         {
-            Invariant.Holds(snapshot.Last.Index >= _skippedUpTo, "what was passed over is in the snapshot that comes");
+            Invariant.Holds(
+                snapshot.Last.Index >= _skippedUpTo,
+                $"skipped entries up to {_skippedUpTo}, but the snapshot ends at {snapshot.Last}");
             _skippedUpTo = LogIndex.Zero;
             _installer = _snapshots.BeginInstall(snapshot);
 
@@ -451,13 +453,20 @@ internal sealed class ApplyLoop : IApplySink, IDisposable
         for (var i = 0; i < records.Count; i++)
         {
             var whole = EntryRecord.TryRead(records[i].Span, out var header, out _);
-            Invariant.Holds(whole, "a committed record is whole and its checksum right");
-            Invariant.Holds(header.Id.Index == range.First + i, "entries are applied in order, without a gap");
+            if (!whole || header.Id.Index != range.First + i)
+            {
+                throw WrongRecord(range.First + i, whole, header.Id);
+            }
+
             var payload = PayloadOf(records[i]);
             _headers.Add(header);
             _entries[i] = CommittedEntries.Of(
                 header.Id, header.Kind, payload, wantsResult: _waiters.Proposals.IsOurs(header.Proposal));
         }
+
+        static InvariantViolationException WrongRecord(LogIndex index, bool isWhole, EntryId found) => new(isWhole
+            ? $"expected to apply entry {index}, but found entry {found}"
+            : $"the record of committed entry {index} is truncated or fails its checksum");
     }
 
     private void StepInstall(SnapshotInstaller installer)

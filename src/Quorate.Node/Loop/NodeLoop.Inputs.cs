@@ -116,7 +116,7 @@ internal sealed partial class NodeLoop
             case NodeInput.Fatal fatal:
                 throw new NodeFailedException(fatal.Cause);
             default:
-                throw new InvariantViolationException($"every input is handled, {input} too");
+                throw new InvariantViolationException($"the node loop cannot handle {input.GetType().Name}");
         }
     }
 

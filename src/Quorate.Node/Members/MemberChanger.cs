@@ -59,7 +59,7 @@ internal sealed class MemberChanger(UInt128 cluster, ClusterConfig config)
         MemberChange.Replace replace => WithMember(
             replace.Member,
             member => PlanAdd(replace.Name, replace.PeerUrls, staysLearner: false, member.Id, found!, newId)),
-        _ => throw new InvariantViolationException($"every change is judged, {change} too"),
+        _ => throw new InvariantViolationException($"cannot plan a membership change of type {change.GetType().Name}"),
     };
 
     /// <summary>

@@ -34,7 +34,7 @@ internal sealed class DeadlineWheel<T>
 
     public void Add(T item)
     {
-        Invariant.Holds(item.Slot < 0, "an item stands in the wheel once");
+        Invariant.Holds(item.Slot < 0, "the deadline of a request is scheduled twice");
         var slot = (int)(Math.Max(item.DeadlineTick, _now + 1) % Slots);
         item.Slot = slot;
         item.Earlier = _last[slot];
@@ -54,7 +54,7 @@ internal sealed class DeadlineWheel<T>
 
     public void Remove(T item)
     {
-        Invariant.Holds(item.Slot >= 0, "only an item that stands in the wheel is removed");
+        Invariant.Holds(item.Slot >= 0, "cannot cancel a request deadline that is not scheduled");
         if (item.Earlier is { } earlier)
         {
             earlier.Later = item.Later;

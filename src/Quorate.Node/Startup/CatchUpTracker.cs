@@ -41,7 +41,7 @@ internal sealed class CatchUpTracker(StateInUse state, RaftStatus atStartup, Ent
         {
             records.Clear();
             var isRead = log.Store.TryRead(new EntryRange(next, last.Index), ReadBytesMax, records);
-            Invariant.Holds(isRead, "the entries that were just recovered are in the log");
+            Invariant.Holds(isRead, $"recovered entries {next}..{last.Index} are not in the WAL");
             foreach (var record in records)
             {
                 if (EntryRecord.TryRead(record.Span, out var header, out var payload)

@@ -177,11 +177,17 @@ internal sealed class EntryRecords
         {
             headers[i] = _core.HeaderAt(write.Entries.First + i);
             var found = _arena.TryGet(headers[i].Id, out records[i]);
-            Invariant.Holds(found, "an entry that is not durable lies in the arena");
+            if (!found)
+            {
+                throw NotInMemory(headers[i].Id);
+            }
         }
 
         _arena.HandedToDisk(write.Id, write.Entries);
         return (headers, records);
+
+        static InvariantViolationException NotInMemory(EntryId id) =>
+            new($"entry {id} is neither durable nor in memory");
     }
 
     /// <summary>Keeps the bytes of these entries in memory until the apply loop has finished the given batch.</summary>
@@ -209,7 +215,7 @@ internal sealed class EntryRecords
             var header = _core.HeaderAt(_last.Next);
             Invariant.Holds(
                 header.Kind is EntryKind.Noop or EntryKind.ConfigChange,
-                "the core makes no entries by itself but no-ops and configurations");
+                $"entry {header.Id} of kind {header.Kind} has no payload");
             Make(header, header.Kind == EntryKind.Noop ? [] : _core.ConfigAt(header.Id.Index).Config.ToBytes());
         }
     }

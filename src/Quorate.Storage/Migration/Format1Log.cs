@@ -52,7 +52,9 @@ internal sealed class Format1Log : IDisposable
     /// <summary>Reads the payload of one of the entries in <see cref="Recovered"/>.</summary>
     public ReadOnlySpan<byte> ReadPayload(EntryHeader entry)
     {
-        Invariant.Holds(_replay.Table.TryGet(entry.Id.Index, out var place), "the entry is in the log");
+        Invariant.Holds(
+            _replay.Table.TryGet(entry.Id.Index, out var place),
+            $"recovered entry {entry.Id} is not in the WAL that is being migrated");
         var file = _segments.Find(segment => segment.Id == place.Segment)!.File;
         var record = new byte[place.Length];
         DamageCheck.Read(file, place.Offset, record);

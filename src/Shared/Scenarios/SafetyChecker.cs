@@ -38,7 +38,8 @@ internal sealed class SafetyChecker(Action<SafetyViolation> report)
 
     public void OnApply(SimulatedMember member, EntryHeader header)
     {
-        Invariant.Holds(member.Disk.IsSynced(header), "a member applies only entries that are on its own disk");
+        Invariant.Holds(
+            member.Disk.IsSynced(header), $"{member.Id} applies entry {header.Id}, which is not on its disk");
         var index = (int)header.Id.Index.Value;
         if (index < _committed.Count)
         {
@@ -46,7 +47,8 @@ internal sealed class SafetyChecker(Action<SafetyViolation> report)
             return;
         }
 
-        Invariant.Holds(index == _committed.Count, "entries are applied in order");
+        Invariant.Holds(
+            index == _committed.Count, $"{member.Id} applies index {index} before index {_committed.Count}");
         _committed.Add((header, member.Running.Term));
         if (header.Proposal != ProposalId.None && !_proposals.Add(header.Proposal))
         {
@@ -69,15 +71,19 @@ internal sealed class SafetyChecker(Action<SafetyViolation> report)
         }
 
         var before = core.ConfigAt(outcome.Entry.Index.Previous);
-        Invariant.Holds(!before.Config.IsJoint && before.Index <= core.CommitIndex, "the previous change is finished");
-        Invariant.Holds(core.Term == core.Log.IdAt(core.CommitIndex).Term, "an entry of this term is committed");
+        Invariant.Holds(
+            !before.Config.IsJoint && before.Index <= core.CommitIndex,
+            $"configuration change {outcome.Entry} starts before the one at index {before.Index} has finished");
+        Invariant.Holds(
+            core.Term == core.Log.IdAt(core.CommitIndex).Term,
+            $"configuration change {outcome.Entry} starts before an entry of term {core.Term} is committed");
     }
 
     public void OnReadAsked(ReadId id) => _readFloors[id] = _committed[^1].Entry.Id;
 
     public void OnReadAnswered(SimulatedMember member, ReadAnswer answer)
     {
-        Invariant.Holds(_readFloors.Remove(answer.Id, out var floor), "a read gets one response");
+        Invariant.Holds(_readFloors.Remove(answer.Id, out var floor), $"read {answer.Id} gets a second response");
         var core = member.Running;
         var isStale = answer.Index < floor.Index || (floor.Index <= core.Commit && Lacks(core, floor));
         if (answer.Refused is null && isStale)

@@ -161,7 +161,9 @@ internal sealed class SimulatedDisk
             Snapshot = install;
             if (write.KeepSuffix)
             {
-                Invariant.Holds(Holds(install.Last), "a suffix is kept after an entry that the disk holds");
+                Invariant.Holds(
+                    Holds(install.Last),
+                    $"the log is kept after snapshot {install.Last}, but that entry is not on the disk");
                 DropUpTo(install.Last.Index);
             }
             else
@@ -185,7 +187,7 @@ internal sealed class SimulatedDisk
         var first = done.Entries[0].Id.Index;
         _entries.RemoveAll(entry => entry.Id.Index >= first);
         _configs.RemoveAll(config => config.Index >= first);
-        Invariant.Holds(Last.Index.Next == first, "a write leaves no gap in the log");
+        Invariant.Holds(Last.Index.Next == first, $"writing from index {first} leaves a gap after entry {Last}");
         _entries.AddRange(done.Entries);
         _configs.AddRange(done.Configs);
     }

@@ -119,7 +119,7 @@ internal sealed class SimulatedMember(RaftOptions options, IRandomSource random,
             Invariant.Holds(
                 append.Entries[outcome.Skipped].Id.Index == outcome.First
                 && append.Entries.Count == outcome.Skipped + outcome.Count,
-                "a follower keeps a suffix of an append");
+                $"{Id} keeps {outcome.Count} entries from index {outcome.First}, which are not the end of the append");
             _configs.RemoveAll(config => config.Index >= outcome.First);
             _configs.AddRange(append.Configs.Where(config => config.Index >= outcome.First));
         }
@@ -227,7 +227,8 @@ internal sealed class SimulatedMember(RaftOptions options, IRandomSource random,
             disk.Submit(
                 write, Headers(write.Entries), Configs(write.Entries), [.. ready.HeldMessages], ready.Install);
             Invariant.Holds(
-                ready.HeldMessages.Count == 0 || ready.HeldUntil == write.Id, "messages wait for the newest write");
+                ready.HeldMessages.Count == 0 || ready.HeldUntil == write.Id,
+                $"messages wait for write {ready.HeldUntil} instead of the newest write, {write.Id}");
         }
         else if (disk.PendingCount > 0 && ready.HeldMessages.Count > 0)
         {

@@ -48,15 +48,15 @@ public sealed class RestrictedViewTests : IDisposable
     [InlineData("b", "\0")]
     [InlineData("x", "y")]
     public void Counting_a_range_beyond_the_permitted_keys_throws(string key, string end) =>
-        Assert.Throws<StoreInvariantException>(() => _view.Range(new(Bytes(key), Bytes(end)) { CountOnly = true }));
+        Assert.Throws<OutOfScopeException>(() => _view.Range(new(Bytes(key), Bytes(end)) { CountOnly = true }));
 
     [Fact]
     public void Restricted_view_cannot_read_the_whole_store_even_if_later_given_root_permissions()
     {
         _view.RestrictTo(UserPermissions.Root);
 
-        Assert.Throws<StoreInvariantException>(() => _view.BeginHash(0, out _));
-        Assert.Throws<StoreInvariantException>(() => _view.ReadVersions().ToList());
+        Assert.Throws<OutOfScopeException>(() => _view.BeginHash(0, out _));
+        Assert.Throws<OutOfScopeException>(() => _view.ReadVersions().ToList());
     }
 
     [Fact]

@@ -104,7 +104,7 @@ public sealed class RetentionTests : IDisposable
 
         Assert.Null(view.History.Latest("a"u8));
         Assert.Empty(view.History.Changes(0, long.MaxValue));
-        Assert.Throws<StoreInvariantException>(() => view.History.Keys(new KeySpan(Bytes("a"), Bytes("c"))).Any());
+        Assert.Throws<OutOfScopeException>(() => view.History.Keys(new KeySpan(Bytes("a"), Bytes("c"))).Any());
     }
 
     [Fact]

@@ -144,6 +144,19 @@ public sealed class NodeHostTests
     }
 
     [Fact]
+    public void Identity_change_that_coincides_with_a_repair_is_told_to_retry()
+    {
+        using var cluster = new TestCluster { TakesSteps = false };
+        var (node, _) = Watched(cluster);
+        var told = BecomeAlone(node, "first");
+
+        node.Member.RepairAllowed!("its hash differs");
+        cluster.Until(() => told.IsTold);
+
+        Assert.Equal(ChangeRefusal.Busy, told.Outcome.Refused);
+    }
+
+    [Fact]
     public void Request_during_an_identity_change_is_told_to_retry()
     {
         using var cluster = new TestCluster { TakesSteps = false };

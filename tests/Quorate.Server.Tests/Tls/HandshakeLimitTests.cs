@@ -2,7 +2,6 @@ using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
 using Quorate.Node;
-using Quorate.Raft;
 
 namespace Quorate.Server.Tests.Tls;
 
@@ -149,12 +148,12 @@ public sealed class HandshakeLimitTests : IDisposable
     [Fact]
     public async Task Handshakes_are_forbidden_outside_the_thread_pool_and_during_inline_request_handling()
     {
-        await Assert.ThrowsAsync<InvariantViolationException>(static () => Task.Run(static () =>
+        await Assert.ThrowsAsync<InvalidOperationException>(static () => Task.Run(static () =>
         {
             using var burst = Burst.Begin();
             HandshakeThreads.CheckNotInline();
         }));
-        await Assert.ThrowsAsync<InvariantViolationException>(static () => Task.Factory.StartNew(
+        await Assert.ThrowsAsync<InvalidOperationException>(static () => Task.Factory.StartNew(
             HandshakeThreads.CheckNotInline, default, TaskCreationOptions.LongRunning, TaskScheduler.Default));
     }
 

@@ -1,7 +1,6 @@
 using System.Net;
 using System.Runtime.CompilerServices;
 using Quorate.Node;
-using Quorate.Raft;
 
 namespace Quorate.Server;
 
@@ -19,12 +18,17 @@ internal sealed class HandshakeThreads(string name, int count)
     private readonly Lock _gate = new();
 
     /// <summary>
-    /// Asserts that the current thread may do slow work: it must be a worker pool or thread pool thread. A socket I/O
-    /// thread is neither.
+    /// Fails the handshake unless the current thread may do slow work: it must be a worker pool or thread pool thread.
+    /// A socket I/O thread is neither. The thread depends on the other side's timing, so this is not an invariant.
     /// </summary>
-    public static void CheckNotInline() => Invariant.Holds(
-        !Burst.IsOpen && (WorkerPool.Current is not null || Thread.CurrentThread.IsThreadPoolThread),
-        "a TLS handshake never runs on a socket thread or in a burst");
+    public static void CheckNotInline()
+    {
+        if (Burst.IsOpen || (WorkerPool.Current is null && !Thread.CurrentThread.IsThreadPoolThread))
+        {
+            throw new InvalidOperationException(
+                $"The TLS handshake would block thread \"{Thread.CurrentThread.Name}\". Please report this as a bug.");
+        }
+    }
 
     /// <summary>
     /// Await this to move to a handshake thread. The caller stays on that thread until its next asynchronous wait.
