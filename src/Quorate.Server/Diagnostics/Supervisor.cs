@@ -1,5 +1,4 @@
 using Microsoft.Extensions.Logging;
-using Quorate.Raft;
 
 namespace Quorate.Server;
 
@@ -78,10 +77,10 @@ internal sealed class Supervisor(ILogger logger, TimeProvider time) : IDisposabl
     {
         Interlocked.Increment(ref _failures);
         _latest = new Incident(name, time.GetTimestamp());
-        if (fault is InvariantViolationException)
+        if (InvariantFaults.Find(fault) is { } violation)
         {
-            logger.MustStop(fault);
-            _failed.TrySetException(fault);
+            logger.MustStop(violation);
+            _failed.TrySetException(violation);
         }
         else if (TryClaimLogLine(name))
         {

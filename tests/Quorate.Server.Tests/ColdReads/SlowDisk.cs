@@ -28,6 +28,9 @@ internal sealed class SlowDisk() : FaultyDisk(new RealFileSystem())
     /// <summary>Whether background reads fail with an I/O error.</summary>
     public bool FailsInBackground { get; set; }
 
+    /// <summary>If set, reads for clients and backups throw this.</summary>
+    public Exception? Fault { get; set; }
+
     /// <summary>Every fsync waits for this task.</summary>
     public Task SyncsWaitFor { get; set; } = Task.CompletedTask;
 
@@ -62,6 +65,11 @@ internal sealed class SlowDisk() : FaultyDisk(new RealFileSystem())
         Interlocked.Add(ref _blocked, forClients);
         _hold?.Task.Wait();
         Interlocked.Add(ref _blocked, -forClients);
+        if (forClients > 0 && Fault is { } fault)
+        {
+            throw fault;
+        }
+
         if (forClients > 0 ? Fails : FailsInBackground)
         {
             throw new StorageException(path, $"{path}: input/output error", inner: null);

@@ -147,9 +147,9 @@ internal sealed class GrpcEdge(
     /// <summary>Records the end of a call that has thrown.</summary>
     public void Fail(Call call, Exception exception)
     {
-        if (exception is InvariantViolationException)
+        if (InvariantFaults.Find(exception) is { } violation)
         {
-            mustStop(exception);
+            mustStop(violation);
         }
 
         // Most streams end because the client disconnects, which is not a server error.

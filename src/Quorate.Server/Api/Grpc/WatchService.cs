@@ -94,6 +94,12 @@ internal sealed class WatchService(ServiceLayer services, GrpcCalls calls, TimeP
                 stream.Take(requests.Current);
             }
         }
+        catch (Exception error) when (InvariantFaults.Find(error) is not null)
+        {
+            // The stream reports its error only after the queued responses, and not at all if the client has left.
+            services.Supervisor.Report("watch", error);
+            stream.Fail(error);
+        }
         catch (Exception error) when (!cancellationToken.IsCancellationRequested)
         {
             // Fail the stream, so that the client does not wait forever for a response to a request that could not be

@@ -122,9 +122,9 @@ internal sealed class HttpApi
     private ApiError ReportUnexpected(HttpContext http, Exception exception)
     {
         _logger.RequestFailed(exception, http.Request.Method, RawTarget.Of(http));
-        if (exception is InvariantViolationException)
+        if (InvariantFaults.Find(exception) is { } violation)
         {
-            _mustStop(exception);
+            _mustStop(violation);
         }
 
         return ApiError.Of(Failed);

@@ -99,6 +99,12 @@ internal sealed partial class BackupScheduler(
                 // Delete old backups if the data directory needs their disk space.
                 CallWithHangDetection(() => catalog.YieldSpace(stopping));
             }
+            catch (Exception error) when (InvariantFaults.Find(error) is not null)
+            {
+                // The supervisor stops the node.
+                Destination.Dispose();
+                throw;
+            }
             catch (Exception error)
             {
                 // Report the error only if it came from a backup attempt. The rest of this loop runs on every tick, so
