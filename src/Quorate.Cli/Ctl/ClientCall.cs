@@ -21,7 +21,8 @@ internal sealed class ClientCall : IAsyncDisposable
     public ClientCall(ConnectionOptions options, CliContext context)
     {
         (Options, Context) = (options, context);
-        _client = new QuorateClient(options.ToClientOptions() with { OnReleaseFailed = WarnOfFailedRelease });
+        _client = new QuorateClient(
+            options.WithoutUnchecked().ToClientOptions() with { OnReleaseFailed = WarnOfFailedRelease });
     }
 
     public IQuorateClient Client => _client;

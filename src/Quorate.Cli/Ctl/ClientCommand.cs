@@ -25,7 +25,8 @@ internal sealed class ClientCommand(
     {
         try
         {
-            return await RunAsync(parseResult, options.Read(parseResult), cancellationToken);
+            var nodes = await ExpectedCluster.CheckAsync(options.Read(parseResult), context, cancellationToken);
+            return await RunAsync(parseResult, nodes, cancellationToken);
         }
         catch (QuorateException e)
         {

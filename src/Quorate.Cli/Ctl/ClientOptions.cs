@@ -39,6 +39,13 @@ internal sealed class ClientOptions
             + "[env: QUORATE_INSECURE_DISCOVERY, ETCDCTL_INSECURE_DISCOVERY]",
     };
 
+    private readonly Option<string?> _clusterId = new("--cluster-id")
+    {
+        Description = "Fail without changing anything unless the endpoints belong to the cluster with this ID, as "
+            + "shown by `quorate status -w wide`. 0 means a node that is in no cluster yet.",
+        HelpName = "ID",
+    };
+
     private readonly Option<string> _wait = new("--wait")
     {
         Description = "How long to keep retrying while no node is reachable or there is no leader.",
@@ -70,6 +77,7 @@ internal sealed class ClientOptions
             context.Environment("ETCDCTL_DISCOVERY_SRV_NAME")?.Trim());
         _dialTimeout.Validators.Add(result => RejectInvalidDuration(result, smallest: TimeSpan.FromMilliseconds(1)));
         _endpoints.Validators.Add(RejectInvalidEndpoints);
+        _clusterId.Validators.Add(RejectInvalidClusterId);
         _timeout.Validators.Add(result => RejectInvalidDuration(result, smallest: TimeSpan.FromMilliseconds(1)));
         _wait.Validators.Add(result => RejectInvalidDuration(result, smallest: TimeSpan.Zero));
         _writeOut.AcceptOnlyFromAmong("simple", "json", "fields", "table", "wide");
@@ -93,6 +101,7 @@ internal sealed class ClientOptions
     public static IReadOnlyDictionary<string, bool> Names { get; } = new Dictionary<string, bool>
     {
         ["--endpoints"] = true,
+        ["--cluster-id"] = true,
         ["--discovery-srv"] = true,
         ["-d"] = true,
         ["--discovery-srv-name"] = true,
@@ -162,6 +171,7 @@ internal sealed class ClientOptions
     public void AddConnectionTo(Command command)
     {
         command.Options.Add(_endpoints);
+        command.Options.Add(_clusterId);
         command.Options.Add(_domain);
         command.Options.Add(_domainCluster);
         command.Options.Add(_insecureDiscovery);
@@ -202,6 +212,7 @@ internal sealed class ClientOptions
         return new ConnectionOptions
         {
             Endpoints = endpoints,
+            ClusterId = ExpectedCluster.TryParse(parsed.GetValue(_clusterId), out var cluster) ? cluster : null,
             Tls = tls,
             Credentials = _security.ReadCredentials(parsed, mayPrompt),
             Timeout = timeout,
@@ -249,6 +260,17 @@ internal sealed class ClientOptions
         if (!EndpointList.TryParse(text, out _, out var fault))
         {
             result.AddError($"--endpoints: {fault}");
+        }
+    }
+
+    private static void RejectInvalidClusterId(OptionResult result)
+    {
+        var text = result.GetValueOrDefault<string?>();
+        if (!ExpectedCluster.TryParse(text, out _))
+        {
+            result.AddError(
+                $"--cluster-id '{text}' is not a cluster ID; use the hexadecimal ID that `quorate status -w wide` "
+                + "shows for a member of the cluster that you mean");
         }
     }
 

@@ -23,6 +23,12 @@ internal sealed record ConnectionOptions
     /// <summary>Whether the user's credentials were left out because one of the endpoints does not use TLS.</summary>
     public bool WithholdsCredentials { get; private init; }
 
+    /// <summary>The id of the cluster that the endpoints must belong to; null for any, and zero for none.</summary>
+    public UInt128? ClusterId { get; init; }
+
+    /// <summary>The endpoints that did not respond when <see cref="ClusterId"/> was checked.</summary>
+    public IReadOnlyList<string> Unchecked { get; init; } = [];
+
     /// <summary>The timeout of one request, across all endpoints.</summary>
     public TimeSpan Timeout { get; init; } = DefaultTimeout;
 
@@ -91,6 +97,12 @@ internal sealed record ConnectionOptions
         && endpoints.Except(Endpoints).Any(other => !IsTls(other) && SchemeOf(other) != "unix")
             ? this with { Endpoints = endpoints, Credentials = null, WithholdsCredentials = true }
             : this with { Endpoints = endpoints };
+
+    /// <summary>Returns a copy without the <see cref="Unchecked"/> endpoints, unless there are no others.</summary>
+    public ConnectionOptions WithoutUnchecked() =>
+        Unchecked.Count > 0 && Endpoints.Except(Unchecked).ToArray() is [_, ..] others
+            ? this with { Endpoints = others }
+            : this;
 
     /// <summary>Returns a copy that does not wait for a node to become reachable or for an election to end.</summary>
     public ConnectionOptions WithoutWaiting() => this with { Wait = TimeSpan.Zero, ElectionWait = TimeSpan.Zero };

@@ -19,10 +19,11 @@ internal sealed class ReplRun(ReplSettings settings, CliContext context)
     private bool HasGiven => settings.Files.Count + settings.Commands.Count > 0;
 
     /// <summary>Runs the shell and returns the exit code.</summary>
-    /// <exception cref="CommandException">A file with commands cannot be read.</exception>
+    /// <exception cref="CommandException">A file with commands cannot be read, or the cluster is wrong.</exception>
     public async Task<int> RunAsync(ConnectionOptions node, ReplGreeting greeting, CancellationToken cancellationToken)
     {
-        await using var call = new ClientCall(node, context);
+        var confirmed = await ExpectedCluster.CheckAsync(node, context, cancellationToken);
+        await using var call = new ClientCall(confirmed, context);
         var notices = new ReplNotices(context, WriteAbove) { IsQuiet = settings.IsQuiet };
         await using var session = new ReplSession(call, settings, notices);
         var commands = new ReplCommands(session);

@@ -58,7 +58,8 @@ internal sealed class AlarmController(GroupContext context, ILogger logger)
         _deadlockRounds = deadlock is null ? 0 : _deadlockRounds + 1;
         if (deadlock is not null && _deadlockRounds % DeadlockRoundsMax == 0)
         {
-            logger.StatesDiffer(deadlock);
+            var disarm = TypedCommand.ForCluster(TypedCommand.DisarmAlarms, context.Identity.ClusterId);
+            logger.StatesDiffer(deadlock, disarm);
             _pending.Add(proposals, new AlarmCommand(new Alarm(MemberId: 0, AlarmKind.Corrupt), IsRaised: true));
         }
     }

@@ -10,10 +10,4 @@ namespace Quorate.Node;
 /// <param name="ShortMember">
 /// A member, possibly this one, that is so low on memory that puts are rejected; null if there is none.
 /// </param>
-internal sealed record StoreMemory(long UsedBytes, long AlarmBytes, long LimitBytes, bool IsHigh, NodeId? ShortMember)
-{
-    /// <summary>The advice to give an operator when memory is short.</summary>
-    public const string Remedy =
-        "discard history with `quorate compact`, delete keys, revoke unused leases, shorten a `--keep-history` policy "
-        + "if there is one, or restart the member with a higher memory limit";
-}
+internal sealed record StoreMemory(long UsedBytes, long AlarmBytes, long LimitBytes, bool IsHigh, NodeId? ShortMember);

@@ -195,8 +195,8 @@ internal sealed class GroupLogger(ILogger logger, NodeMetrics metrics, IReadOnly
     public void CannotMove(string why) => logger.CannotMove(why);
 
     /// <summary>Logs a peer's report that this member was removed.</summary>
-    public void WasRemoved(string name, MemberOptions options) =>
-        logger.WasRemoved(name, TypedCommand.StepsToComeBack(name, options));
+    public void WasRemoved(string name, UInt128 cluster, MemberOptions options) =>
+        logger.WasRemoved(name, TypedCommand.ForCluster(TypedCommand.StepsToComeBack(name, options), cluster));
 
     /// <summary>Logs a peer's report that this member has lost entries that it had acknowledged.</summary>
     public void WentBack(string name, NodeId id, MemberOptions options) =>

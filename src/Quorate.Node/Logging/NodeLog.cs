@@ -299,8 +299,8 @@ internal static partial class NodeLog
     [LoggerMessage(
         1081, LogLevel.Error,
         "Members have different states, and no majority agrees on one: {Finding}. Writes are rejected. Start the "
-        + "members that are down or replace the corrupt one, then run `quorate alarm disarm`.")]
-    public static partial void StatesDiffer(this ILogger logger, string finding);
+        + "members that are down or replace the corrupt one, then run `{Command}`.")]
+    public static partial void StatesDiffer(this ILogger logger, string finding, string command);
 
     [LoggerMessage(
         1082, LogLevel.Error,
@@ -326,13 +326,13 @@ internal static partial class NodeLog
     [LoggerMessage(
         1140, LogLevel.Warning,
         "The store uses {UsedMiB} MiB of memory. Puts will be rejected at {AlarmMiB} MiB to stay within the memory "
-        + "limit of {LimitMiB} MiB. To prevent that, " + StoreMemory.Remedy + ".")]
+        + "limit of {LimitMiB} MiB. To prevent that, " + TypedCommand.StepsToFreeMemory + ".")]
     public static partial void MemoryIsHigh(this ILogger logger, long usedMiB, long alarmMiB, long limitMiB);
 
     [LoggerMessage(
         1141, LogLevel.Warning,
         "The store uses {UsedMiB} MiB of memory, too much for the memory limit of {LimitMiB} MiB. The NOSPACE alarm "
-        + "stops puts until it uses less: " + StoreMemory.Remedy + ".")]
+        + "stops puts until it uses less: " + TypedCommand.StepsToFreeMemory + ".")]
     public static partial void MemoryIsShort(this ILogger logger, long usedMiB, long limitMiB);
 
     [LoggerMessage(

@@ -173,7 +173,7 @@ internal sealed class Membership
         if (!_isReportedRemoved && _bootstrap.IsOver)
         {
             _isReportedRemoved = true;
-            _context.Facts.WasRemoved(_context.Identity.Name, _context.Options);
+            _context.Facts.WasRemoved(_context.Identity.Name, _context.Identity.ClusterId, _context.Options);
         }
     }
 

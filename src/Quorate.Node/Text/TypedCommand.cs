@@ -2,14 +2,29 @@ using Quorate.Raft;
 
 namespace Quorate.Node;
 
-/// <summary>Builds the command lines that messages suggest. They can be copied and run as they are.</summary>
+/// <summary>Builds the command lines that messages suggest.</summary>
 /// <remarks>
-/// Name an existing member by its id. A pasted command may reach another cluster, which may have the same names.
+/// A pasted command may reach another cluster, which may have the same member names. So a command that changes members
+/// or data names a member by its id, or has <c>--cluster-id</c>. That option starts as a placeholder, which the command
+/// line rejects, and <see cref="ForCluster"/> fills it in where the cluster is known.
 /// </remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class TypedCommand
 {
     private const string NoUrl = "URL";
+    private const string ClusterOption = "--cluster-id";
+    private const string UnknownCluster = $"{ClusterOption} CLUSTER_ID";
+
+    /// <summary>The command that discards all history.</summary>
+    internal const string Compact = $"quorate compact {UnknownCluster}";
+
+    /// <summary>The command that clears all alarms.</summary>
+    internal const string DisarmAlarms = $"quorate alarm disarm {UnknownCluster}";
+
+    /// <summary>Advice for an operator when memory is short.</summary>
+    internal const string StepsToFreeMemory =
+        $"discard history with `{Compact}`, delete keys, revoke unused leases, shorten a `--keep-history` policy if "
+        + "there is one, or restart the member with a higher memory limit";
 
     /// <summary>
     /// Advice for an operator: how to restart a node empty, without deleting its old data or bootstrapping a new
@@ -21,7 +36,7 @@ public static class TypedCommand
 
     /// <summary>The command that adds a running node. It is run against a current member.</summary>
     public static string Add(string name, IReadOnlyList<string> peerUrls) =>
-        $"quorate member add {Word(name)} --peer-urls {Urls(peerUrls)}";
+        $"quorate member add {Word(name)} --peer-urls {Urls(peerUrls)} {UnknownCluster}";
 
     /// <summary>
     /// The command that replaces a member with a running node. It must be sent to a member other than the one being
@@ -57,8 +72,9 @@ public static class TypedCommand
     /// <summary>The command that recovers one member after a permanent loss of quorum.</summary>
     public static string Recover(string dataDirectory) => $"quorate recover --data-dir {Word(dataDirectory)}";
 
-    /// <summary>The command that starts a new cluster on the node that receives it.</summary>
-    public static string Begin(string name, string address) => $"quorate raft-add {Word(name)} {Word(address)}";
+    /// <summary>The command that starts a new cluster on the node that receives it, if that is in no cluster.</summary>
+    public static string Begin(string name, string address) =>
+        $"quorate raft-add {Word(name)} {Word(address)} {ClusterOption} 0";
 
     /// <summary>Quotes an argument if a shell would otherwise split or interpret it.</summary>
     public static string Word(string word)
@@ -66,6 +82,18 @@ public static class TypedCommand
         ArgumentNullException.ThrowIfNull(word);
         return ShellQuoting.Quote(word);
     }
+
+    /// <summary>Fills in the cluster id of the commands in a text, unless it is zero, which means unknown.</summary>
+    internal static string ForCluster(string advice, UInt128 cluster) => cluster == UInt128.Zero
+        ? advice
+        : advice.Replace(UnknownCluster, $"{ClusterOption} {cluster:x32}", StringComparison.Ordinal);
+
+    /// <summary>The command that removes a member.</summary>
+    internal static string Remove(string id) => $"quorate member remove {Word(id)}";
+
+    /// <summary>The command that undoes the changes of one revision under a prefix.</summary>
+    internal static string Revert(string prefix, long revision) =>
+        $"quorate revert {Word(prefix)} --revision {revision} {UnknownCluster}";
 
     /// <summary>
     /// The command that replaces a member, in backticks. If the member's id is unknown, it only names the command.

@@ -44,9 +44,9 @@ internal static class Failures
     /// <summary>The store exceeds its quota, or the NOSPACE alarm is raised.</summary>
     public static Failure QuotaExceeded { get; } = new(
         FailureCode.QuotaExceeded,
-        $"{ErrorTexts.NoSpace}; free space with `quorate compact` or `quorate del`, or raise --quota-backend-bytes, "
-        + "then run `quorate alarm disarm`; compaction does not free the history that policies keep: see `quorate "
-        + "policy list`");
+        $"{ErrorTexts.NoSpace}; free space with `{TypedCommand.Compact}` or `quorate del`, or raise "
+        + $"--quota-backend-bytes, then run `{TypedCommand.DisarmAlarms}`; compaction does not free the history that "
+        + "policies keep: see `quorate policy list`");
 
     /// <summary>A stored value does not match its checksum.</summary>
     public static Failure DamagedValue { get; } = new(
@@ -168,7 +168,7 @@ internal static class Failures
         ApplyError.Corrupt => new(
             FailureCode.Corrupt,
             $"{ErrorTexts.Of(ApplyError.Corrupt)}; find the member that differs with `quorate endpoint hashkv "
-            + "--cluster`, replace it, then run `quorate alarm disarm`"),
+            + $"--cluster`, replace it, then run `{TypedCommand.DisarmAlarms}`"),
         var error => TransactionFailures.Of(result) ?? UserFailures.Of(error)
             ?? new(FailureCode.Internal, $"the request had no effect: {ErrorTexts.Of(error)}"),
     };

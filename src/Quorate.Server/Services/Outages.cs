@@ -15,11 +15,13 @@ internal sealed class Outages(IHostedMember member, MemberOptions settings, Func
 {
     /// <summary>
     /// Adds the cause to a failure that is due to a missing leader or quorum, or to a lack of space. This does not
-    /// change what the failure says about whether the request took effect.
+    /// change what the failure says about whether the request took effect. It also makes the commands that the failure
+    /// suggests name this cluster.
     /// </summary>
     public Failure Explain(Failure rejection)
     {
         var status = member.Status;
+        rejection = rejection with { Message = TypedCommand.ForCluster(rejection.Message, status.ClusterId) };
         if (rejection.Code == FailureCode.NoSpace)
         {
             return rejection with { Message = DescribeFullDisk(status) };
@@ -32,7 +34,8 @@ internal sealed class Outages(IHostedMember member, MemberOptions settings, Func
             {
                 Message =
                     $"{ErrorTexts.NoSpace}; \"{LeaderInfo.NameOf(status, id)}\" is nearly out of memory: "
-                    + $"{StoreMemory.Remedy}, and puts resume automatically",
+                    + $"{TypedCommand.ForCluster(TypedCommand.StepsToFreeMemory, status.ClusterId)}, and puts resume "
+                    + "automatically",
             };
         }
 
@@ -75,7 +78,7 @@ internal sealed class Outages(IHostedMember member, MemberOptions settings, Func
         NodeState.Removed => new Outage(
             "removed",
             $"\"{status.Name}\" was removed from its cluster; to add it again, "
-            + TypedCommand.StepsToComeBack(status.Name, settings)),
+            + TypedCommand.ForCluster(TypedCommand.StepsToComeBack(status.Name, settings), status.ClusterId)),
         NodeState.WentBack => new Outage(
             "went_back",
             $"\"{status.Name}\" has lost writes that it had acknowledged (its data directory may be an old copy); to "

@@ -36,12 +36,12 @@ public sealed class AlarmCommandTests
             200,
             """
             {"me":{"id":"n1"},"role":"leader","compactRevision":7,"stateBytes":900,"quotaBytes":1000,
-             "alarms":["NOSPACE"]}
+             "alarms":["NOSPACE"],"clusterId":"0123456789abcdef0123456789abcdef"}
             """);
 
         var run = await TestRun.OfAsync(["status", "--endpoints", node.Endpoint]);
 
         Assert.EndsWith(" size=900 quota=1000 compacted=7 alarms=NOSPACE\n", run.Out, StringComparison.Ordinal);
-        Assert.Contains("then run `quorate alarm disarm`", run.Error, StringComparison.Ordinal);
+        Assert.Contains("then run `quorate alarm disarm --cluster-id 0123456789abcdef0123456789abcdef`", run.Error);
     }
 }

@@ -23,7 +23,7 @@ public sealed class AuthCommandTests(SecuredNode node) : IClassFixture<SecuredNo
             var enabled = await fresh.RunAsync("auth", "enable");
 
             Assert.Equal(1, early.ExitCode);
-            Assert.Contains("root user does not exist; create it with `quorate user add root`", early.Error);
+            Assert.Contains("root user does not exist; create the user root with `quorate user add`", early.Error);
             Assert.Equal("Authentication Status: false\nAuthRevision: 3\n", status.Out);
             Assert.Equal(new TestRun(0, "Authentication Enabled\n", ""), enabled);
         }

@@ -110,7 +110,9 @@ public sealed class RemovalTests
             lines.LinesFrom(LogLevel.Warning),
             line => line.Contains("was removed from its cluster and", StringComparison.Ordinal));
         Assert.Contains("`quorate reset --data-dir data`", told, StringComparison.Ordinal);
-        Assert.Contains($"`quorate member add {away.Name} --peer-urls {away.Url}`", told, StringComparison.Ordinal);
+        Assert.Contains(
+            $"`quorate member add {away.Name} --peer-urls {away.Url} --cluster-id {away.Host.Status.ClusterId:x32}`",
+            told, StringComparison.Ordinal);
     }
 
     // A removed leader will never learn whether its last writes commit, so it reports their outcome as unknown.

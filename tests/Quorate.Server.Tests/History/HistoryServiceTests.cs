@@ -57,7 +57,7 @@ public sealed class HistoryServiceTests(SecuredNode node) : IClassFixture<Secure
 
         Assert.Equal(HttpStatusCode.Forbidden, hidden.Status);
         Assert.DoesNotContain("zebra", hidden.Text);
-        Assert.Contains($"`quorate revert bob/ --revision {revision}`", compacted.Message);
+        Assert.Matches($"`quorate revert bob/ --revision {revision} --cluster-id [0-9a-f]{{32}}`", compacted.Message);
         Assert.Equal(2, part.Json.GetProperty("diffs").GetArrayLength());
         await AssertAuditedAsync($"revision {revision}, keys [bob/, bob0)", times: 1);
     }

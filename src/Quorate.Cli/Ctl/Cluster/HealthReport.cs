@@ -100,8 +100,7 @@ internal sealed class HealthReport
     private static string DescribeFailure(NodeReport node) =>
         node is { Quorum.HasQuorum: true, Member.IsLearner: false, IsAliveIndirectly: false, IsUnstarted: false }
             ? $"{node.Fault!.Message.TrimEnd('.')}. If its data is lost, use `quorate member replace`, or run "
-                + $"`quorate member remove {TypedCommand.Word(node.Member.Id)}` before a replacement joins under a new "
-                + "name"
+                + $"`{TypedCommand.Remove(node.Member.Id)}` before a replacement joins under a new name"
             : node.Fault!.Message;
 
     private static IEnumerable<string> FindProblems(NodeStatus? status, DateTimeOffset now)

@@ -4,6 +4,7 @@ using Quorate.Cli.Terminal;
 using Quorate.Cli.Text;
 using Quorate.Client;
 using Quorate.Client.Admin;
+using Quorate.Node;
 
 namespace Quorate.Cli.Ctl.Cluster;
 
@@ -147,7 +148,9 @@ internal sealed class StatusPrinter(ClientCall call, ClusterSurvey survey)
 
         if (node.Status?.Alarms.Contains("NOSPACE") == true)
         {
-            yield return "NOSPACE alarm: puts are rejected; delete keys and compact, then run `quorate alarm disarm`";
+            _ = ExpectedCluster.TryParse(node.Status.ClusterId, out var cluster);
+            yield return "NOSPACE alarm: puts are rejected; delete keys and compact, then run "
+                + $"`{TypedCommand.ForCluster(TypedCommand.DisarmAlarms, cluster)}`";
         }
 
         if (node.Status?.Damaged is { } damaged)

@@ -26,7 +26,9 @@ internal static class EachEndpoint
         options.AddTo(command);
         ClientCommand.SetBody(command, options, context, async (parsed, call, cancellationToken) =>
         {
-            var names = parsed.GetValue(cluster) ? await FindAllAsync(call, cancellationToken) : call.Client.Endpoints;
+            var names = parsed.GetValue(cluster)
+                ? await FindAllAsync(call, cancellationToken)
+                : call.Options.Endpoints;
             var (responses, faults) = (new T?[names.Count], new QuorateException?[names.Count]);
             var atOnce = new ParallelOptions { MaxDegreeOfParallelism = inTurn ? 1 : names.Count };
             await Parallel.ForAsync(0, names.Count, atOnce, async (i, _) =>

@@ -14,7 +14,7 @@ internal sealed class AuthCall(ParseResult parsed, ClientCall call, Cancellation
 
     private static readonly (string Error, string Advice)[] NextSteps =
     [
-        ("root user does not exist", "create it with `quorate user add root`"),
+        ("root user does not exist", "create the user root with `quorate user add`"),
         ("user name not found", "`quorate user list` shows the users"),
         ("user name already exists", "`quorate user passwd` changes a password"),
         ("role name not found", "`quorate role list` shows the roles, and `quorate role add` creates one"),

@@ -143,7 +143,8 @@ internal sealed class StatusJson
 
     private string? MemoryWarning() => _status.Memory is not { IsHigh: true } memory ? null
         : $"The store uses {memory.UsedBytes >> 20} MiB of memory, and puts are rejected at {memory.AlarmBytes >> 20} "
-            + $"MiB to stay within the memory limit of {memory.LimitBytes >> 20} MiB: {StoreMemory.Remedy}.";
+            + $"MiB to stay within the memory limit of {memory.LimitBytes >> 20} MiB: "
+            + $"{TypedCommand.ForCluster(TypedCommand.StepsToFreeMemory, _status.ClusterId)}.";
 
     private string? AuditWarning() =>
         _services.Audit?.Error is { } error ? $"The audit log is losing events: {error.TrimEnd('.')}." : null;

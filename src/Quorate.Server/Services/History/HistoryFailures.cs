@@ -185,11 +185,10 @@ internal static class HistoryFailures
         // prefix cannot be shown exactly, or would be parsed as a flag.
         var prefix = Show(fault.Key);
         var canBeTyped = Encoding.UTF8.GetBytes(prefix).AsSpan().SequenceEqual(fault.Key) && !prefix.StartsWith('-');
-        var word = canBeTyped ? TypedCommand.Word(prefix) : "PREFIX";
+        var revert = TypedCommand.Revert(canBeTyped ? prefix : "PREFIX", fault.Revision);
         var next = fault.Key is null
             ? $"if a policy keeps some of its keys, name their prefix; {KeepMore}"
-            : $"its changes under \"{prefix}\" are kept: undo only those with `quorate revert {word} --revision "
-                + $"{fault.Revision}`";
+            : $"its changes under \"{prefix}\" are kept: undo only those with `{revert}`";
         return new(
             FailureCode.Compacted,
             $"revision {fault.Revision} cannot be undone as a whole, because history is compacted or purged up to "

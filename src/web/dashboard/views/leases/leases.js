@@ -1,6 +1,7 @@
 // The Leases view: all leases, or one with its keys.
 import { onCluster } from '../../../lib/cluster.js';
-import { button, card, command, emptyState, pageHeader, table } from '../../../lib/components.js';
+import { clusterCommand } from '../../../lib/commands.js';
+import { button, card, emptyState, pageHeader, table } from '../../../lib/components.js';
 import { openDialog } from '../../../lib/dialog.js';
 import { h, loadStyles, patch } from '../../../lib/dom.js';
 import { formatNumber, plural } from '../../../lib/format.js';
@@ -43,7 +44,7 @@ export function mount({ root, params, signal }) {
     if (page.count === 0) {
       return card({}, emptyState('clock', 'No leases',
         'A lease deletes its keys when it is not renewed in time. You see the leases whose keys you may read.',
-        command('quorate lease grant 60')));
+        clusterCommand('lease grant 60')));
     }
 
     const actions = pager('leases', cursors, page.cursor, load);

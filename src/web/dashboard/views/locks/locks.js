@@ -1,6 +1,7 @@
 // The Locks view: locks and elections, each with its holder and the waiters in the order in which they will get it.
 import { onCluster } from '../../../lib/cluster.js';
-import { badge, card, command, emptyState, notice, pageHeader, table } from '../../../lib/components.js';
+import { clusterCommand } from '../../../lib/commands.js';
+import { badge, card, emptyState, notice, pageHeader, table } from '../../../lib/components.js';
 import { h, loadStyles, patch } from '../../../lib/dom.js';
 import { formatNumber, plural } from '../../../lib/format.js';
 import { icon } from '../../../lib/icons.js';
@@ -39,7 +40,7 @@ export function mount({ root, signal }) {
         : page.count > 0 ? page.locks.map((lock) => h('div', { 'data-key': lock.name }, lockCard(lock, page)))
           : card({}, emptyState('lock', 'No locks or elections',
             'You see the ones whose keys you may read.',
-            command('quorate lock jobs/nightly'))));
+            clusterCommand('lock jobs/nightly'))));
   }
 
   const requestLoad = throttled(load, signal);

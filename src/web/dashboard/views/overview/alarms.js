@@ -1,7 +1,7 @@
-import { currentCluster } from '../../../lib/cluster.js';
-import { command, notice, sentence } from '../../../lib/components.js';
+import { clusterCommand } from '../../../lib/commands.js';
+import { notice, sentence } from '../../../lib/components.js';
 import { h } from '../../../lib/dom.js';
-import { formatBytes, plural, shellQuote } from '../../../lib/format.js';
+import { formatBytes, plural } from '../../../lib/format.js';
 
 /** @typedef {import('../../../lib/cluster.js').Cluster} Cluster */
 
@@ -45,7 +45,7 @@ function noSpaceNotice({ members, self }, memberId) {
       + 'An alarm for disk space or memory clears itself once there is enough. Otherwise, discard the history and '
       + 'disarm the alarm:';
   return notice('danger', 'NOSPACE alarm: puts are rejected', h('p', {}, cause),
-    command(`${quorate()} compact`), command(`${quorate()} alarm disarm`));
+    clusterCommand('compact'), clusterCommand('alarm disarm'));
 }
 
 /**
@@ -59,19 +59,11 @@ function corruptNotice({ members }, memberId) {
       h('p', {}, 'If the other members have a quorum, it reloads its data from them, which clears the alarm. Check its '
         + 'memory and disk. If the alarm stays, restart it. Keep its data directory, which may be the only copy.'),
       h('p', {}, 'If the alarm was raised by hand, disarm it instead:'),
-      command(`${quorate()} alarm disarm`));
+      clusterCommand('alarm disarm'));
   }
 
   return notice('danger', 'CORRUPT alarm: all writes are rejected',
     h('p', {}, 'No majority agrees on the data, or the alarm was raised by hand. Start any stopped members so that '
       + 'the faulty one is outvoted, or replace it. Then run:'),
-    command(`${quorate()} alarm disarm`));
-}
-
-/** The command with the flags that it needs to reach this node. */
-function quorate() {
-  const cluster = currentCluster();
-  const url = cluster?.members.find(({ isSelf }) => isSelf)?.clientUrls[0] ?? location.origin;
-  const endpoints = /^http:\/\/(localhost|127\.0\.0\.1):2379$/.test(url) ? '' : ` --endpoints ${shellQuote(url)}`;
-  return `quorate${endpoints}${cluster?.user ? ` --user ${shellQuote(cluster.user)}` : ''}`;
+    clusterCommand('alarm disarm'));
 }
