@@ -16,7 +16,8 @@ internal readonly record struct AddressHint(NodeId Member, IReadOnlyList<string>
         var start = PeerFrame.Begin(target, PeerFrameKind.AddressHint);
         target.U64(Member.Value);
         PeerHello.WriteUrls(target, Urls);
-        Invariant.Holds(PeerFrame.End(target, start), "a hint fits its frame");
+        Invariant.Holds(
+            PeerFrame.End(target, start), $"an address hint exceeds the frame limit of {PeerFrame.BodyBytesMax} bytes");
     }
 
     public static bool TryRead(ReadOnlySpan<byte> body, out AddressHint hint)

@@ -31,7 +31,8 @@ internal readonly record struct ClockReport(long WallMs, long ClusterMs)
         buffer.U8(Tag);
         buffer.U64(unchecked((ulong)WallMs));
         buffer.U64(unchecked((ulong)ClusterMs));
-        Invariant.Holds(PeerFrame.End(buffer, start), "a clock report fits into a frame");
+        Invariant.Holds(
+            PeerFrame.End(buffer, start), $"a clock report exceeds the frame limit of {PeerFrame.BodyBytesMax} bytes");
         return buffer.Written;
     }
 

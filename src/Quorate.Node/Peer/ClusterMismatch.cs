@@ -76,7 +76,8 @@ internal static class ClusterMismatch
         $"\"{starting.Name}\" is bootstrapping a new cluster, but \"{running.Name}\" already belongs to cluster "
         + $"{running.ClusterId:x32}. If \"{starting.Name}\" is a member that has lost its data, run "
         + $"{TypedCommand.QuoteReplace(formerId, starting.PeerUrls)} against \"{running.Name}\"; if it is a new "
-        + $"one, run `{TypedCommand.Add(starting.Name, starting.PeerUrls)}`. If it is an original member that has "
+        + $"one, run `{TypedCommand.ForCluster(TypedCommand.Add(starting.Name, starting.PeerUrls), running.ClusterId)}"
+        + "`. If it is an original member that has "
         + $"never run, correct its {(isSameToken ? "" : "--initial-cluster-token or ")}--initial-cluster and restart "
         + "it";
 

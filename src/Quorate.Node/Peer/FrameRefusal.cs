@@ -23,7 +23,9 @@ public readonly record struct FrameRefusal(byte Kind, GroupId Group, FrameRefuse
         target.U8(Kind);
         target.U8((byte)Why);
         target.U32(Group.Value);
-        Raft.Invariant.Holds(PeerFrame.End(target, start), "a refused frame's answer is short");
+        Raft.Invariant.Holds(
+            PeerFrame.End(target, start),
+            $"a frame rejection exceeds the frame limit of {PeerFrame.BodyBytesMax} bytes");
     }
 
     internal static bool TryRead(ReadOnlySpan<byte> body, out FrameRefusal rejection)

@@ -28,7 +28,9 @@ internal readonly record struct HandshakeRejection(RefusedBecause Because, strin
         var start = PeerFrame.Begin(target, PeerFrameKind.Refuse);
         target.U8((byte)Because);
         target.String(PeerText.Fit(Words, WordsBytesMax));
-        Invariant.Holds(PeerFrame.End(target, start), "a refusal fits its frame");
+        Invariant.Holds(
+            PeerFrame.End(target, start),
+            $"a handshake rejection exceeds the frame limit of {PeerFrame.BodyBytesMax} bytes");
     }
 
     public static bool TryRead(ReadOnlySpan<byte> body, out HandshakeRejection rejection)

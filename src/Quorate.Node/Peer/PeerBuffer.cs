@@ -32,7 +32,7 @@ internal sealed class PeerBuffer
     /// <summary>Truncates the buffer to <paramref name="length"/> bytes.</summary>
     public void CutTo(int length)
     {
-        Invariant.Holds(length <= Length, "a buffer is cut within what was written");
+        Invariant.Holds(length <= Length, $"cannot truncate a peer buffer of {Length} bytes to {length} bytes");
         Length = length;
     }
 

@@ -38,7 +38,8 @@ public static partial class PeerCodec
     internal static bool TryWriteAppend(
         PeerBuffer target, NodeId from, in AppendToSend append, IReadOnlyList<ReadOnlyMemory<byte>> records)
     {
-        Invariant.Holds(records.Count == append.Range.Count, "an append carries a record for each of its entries");
+        Invariant.Holds(
+            records.Count == append.Range.Count, $"an append of entries {append.Range} has {records.Count} records");
         var start = PeerFrame.Begin(target, PeerFrameKind.AppendRequest);
         WriteHead(target, from, append.To, append.Term);
         target.Id(append.Previous);
@@ -59,7 +60,9 @@ public static partial class PeerCodec
     internal static bool TryWriteForward(
         PeerBuffer target, Message.ForwardedProposals forward, IReadOnlyList<ReadOnlyMemory<byte>> payloads)
     {
-        Invariant.Holds(payloads.Count == forward.Proposals.Count, "a forward carries a payload for each proposal");
+        Invariant.Holds(
+            payloads.Count == forward.Proposals.Count,
+            $"{forward.Proposals.Count} forwarded proposals have {payloads.Count} payloads");
         var start = PeerFrame.Begin(target, PeerFrameKind.ForwardedProposals);
         WriteHead(target, forward.From, forward.To, forward.Term);
         target.U32((uint)payloads.Count);
@@ -76,7 +79,9 @@ public static partial class PeerCodec
 
     internal static bool TryWriteChunk(PeerBuffer target, NodeId from, NodeId to, in SnapshotChunk chunk)
     {
-        Invariant.Holds(chunk.Data.Length <= Node.SnapshotChunk.DataBytesMax, "a snapshot chunk is at most 128 KiB");
+        Invariant.Holds(
+            chunk.Data.Length <= Node.SnapshotChunk.DataBytesMax,
+            $"a snapshot chunk of {chunk.Data.Length} bytes exceeds the limit of {Node.SnapshotChunk.DataBytesMax}");
         var start = PeerFrame.Begin(target, PeerFrameKind.SnapshotChunk);
         WriteHead(target, from, to, chunk.Transfer.LeaderTerm);
         target.Id(chunk.Transfer.Last);
@@ -165,7 +170,7 @@ public static partial class PeerCodec
             default:
                 Invariant.Holds(
                     message is Message.TimeoutNow or Message.TransferRequest,
-                    "only messages that say all by their head have nothing behind it");
+                    $"cannot encode a peer message of type {message.GetType().Name}");
                 break;
         }
     }

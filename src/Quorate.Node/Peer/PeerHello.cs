@@ -125,7 +125,8 @@ public sealed record PeerHello(
             target.String(Build);
         }
 
-        Invariant.Holds(PeerFrame.End(target, start), "a hello fits its frame");
+        Invariant.Holds(
+            PeerFrame.End(target, start), $"a hello exceeds the frame limit of {PeerFrame.BodyBytesMax} bytes");
     }
 
     /// <summary>Reads the body of a Hello. Trailing bytes are ignored, so that later versions can add fields.</summary>

@@ -60,7 +60,7 @@ public sealed partial class PeerHub
     /// <inheritdoc cref="IdentityConflict"/>
     internal IdentityConflict? Conflict => _twinConflict ?? _options.WipedNodeGuard?.Conflict;
 
-    private IPeerSink Sink => _sink ?? throw new InvariantViolationException("a hub that is linked listens");
+    private IPeerSink Sink => _sink ?? throw new InvalidOperationException("Call Listen before using the hub.");
 
     /// <summary>Registers a group. Call it before <see cref="Listen"/>.</summary>
     /// <param name="group">The group.</param>
@@ -449,7 +449,7 @@ public sealed partial class PeerHub
         lock (_gate)
         {
             change(Array.Find(_groups, known => known.Group == group)
-                ?? throw new InvariantViolationException($"{group} opens before it says whom it talks with"));
+                ?? throw new InvariantViolationException($"the members of {group} are set before the group is opened"));
             MergeGroupMembers();
         }
     }

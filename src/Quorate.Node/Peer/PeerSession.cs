@@ -525,7 +525,9 @@ internal sealed class PeerSession : IPeerConnectionHandler
     {
         var buffer = new PeerBuffer();
         var start = PeerFrame.Begin(buffer, kind);
-        Invariant.Holds(PeerFrame.End(buffer, start), "a frame without a rest is short");
+        Invariant.Holds(
+            PeerFrame.End(buffer, start),
+            $"an empty {kind} frame exceeds the frame limit of {PeerFrame.BodyBytesMax} bytes");
         TrySend(buffer.Written);
     }
 

@@ -87,7 +87,9 @@ internal sealed class Promises
             target.Id(promise.Durable);
         }
 
-        Invariant.Holds(PeerFrame.End(target, start), "an accept fits its frame");
+        Invariant.Holds(
+            PeerFrame.End(target, start),
+            $"an accept for {promises.Length} groups exceeds the frame limit of {PeerFrame.BodyBytesMax} bytes");
     }
 
     /// <summary>

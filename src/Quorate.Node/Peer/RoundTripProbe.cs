@@ -29,7 +29,9 @@ internal readonly record struct RoundTripProbe(bool IsEcho, long Timestamp)
         var start = PeerFrame.Begin(buffer, PeerFrameKind.KeepAlive);
         buffer.Bool(IsEcho);
         buffer.U64(unchecked((ulong)Timestamp));
-        Invariant.Holds(PeerFrame.End(buffer, start), "a probe fits into a frame");
+        Invariant.Holds(
+            PeerFrame.End(buffer, start),
+            $"a round-trip probe exceeds the frame limit of {PeerFrame.BodyBytesMax} bytes");
         return buffer.Written;
     }
 }

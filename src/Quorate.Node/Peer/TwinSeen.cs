@@ -17,7 +17,8 @@ internal readonly record struct TwinSeen(ulong BootNonce, string Remote)
         var start = PeerFrame.Begin(target, PeerFrameKind.TwinSeen);
         target.U64(BootNonce);
         target.String(Remote);
-        Invariant.Holds(PeerFrame.End(target, start), "a word about a twin fits its frame");
+        Invariant.Holds(
+            PeerFrame.End(target, start), $"a twin notice exceeds the frame limit of {PeerFrame.BodyBytesMax} bytes");
     }
 
     public static bool TryRead(ReadOnlySpan<byte> body, out TwinSeen seen)

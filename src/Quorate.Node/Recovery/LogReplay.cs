@@ -48,7 +48,7 @@ internal sealed class LogReplay(StateMachine machine) : IApplySink
         {
             _records.Clear();
             var found = log.TryRead(new EntryRange(new LogIndex(next), last), BytesMax, _records);
-            Invariant.Holds(found, "the log goes on where the state ends");
+            Invariant.Holds(found, $"entries {next}..{last} are not in the WAL, which starts after {log.Before}");
             machine.ApplyBatch(CollectionsMarshal.AsSpan(_records.ConvertAll(CommittedEntries.Of)), this);
         }
     }
@@ -58,5 +58,5 @@ internal sealed class LogReplay(StateMachine machine) : IApplySink
         machine.ApplyBatch([CommittedEntries.Of(id, kind, payload, wantsResult: false)], this);
 
     void IApplySink.Completed(int ordinal, ApplyResult result) =>
-        Invariant.Holds(condition: false, "nobody waits for results of a replay");
+        Invariant.Holds(condition: false, $"entry {ordinal} of a replayed batch returned a result");
 }

@@ -54,7 +54,8 @@ public sealed class GroupLog
     /// </summary>
     internal PartPlan Plan(WalBatch? batch, FrameBuilder builder)
     {
-        Invariant.Holds(batch is null || batch.UpTo > _upTo, "hand-overs are written in order");
+        Invariant.Holds(
+            batch is null || batch.UpTo > _upTo, $"write {batch!.UpTo} reaches the WAL after write {_upTo}");
         var marker = batch?.Install is { } snapshot ? new InstallMarker(snapshot, batch.KeepSuffix) : null;
         var before = builder.RecordBytes;
         builder.Add(Id, marker, batch);
@@ -115,7 +116,9 @@ public sealed class GroupLog
             return snapshot.Value;
         }
 
-        Invariant.Holds(Store.TryGetTerm(index, out var term), "a record follows an entry that is durable");
+        Invariant.Holds(
+            Store.TryGetTerm(index, out var term),
+            $"entry {batch.Headers[0].Id} is written, but the WAL ends at {Store.Last}");
         return new EntryId(term, index);
     }
 

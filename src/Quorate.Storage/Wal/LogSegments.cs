@@ -106,7 +106,7 @@ internal sealed class LogSegments(List<WalSegment> segments, FactList facts)
     public WalSegment Get(ulong id)
     {
         var segment = segments.Find(segment => segment.Id == id);
-        Invariant.Holds(segment is not null, "every durable entry stands in a segment of the log");
+        Invariant.Holds(segment is not null, $"WAL file {id} holds a durable entry, but is not part of the log");
         return segment;
     }
 

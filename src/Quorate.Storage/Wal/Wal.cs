@@ -160,7 +160,11 @@ public sealed class Wal : IDisposable
             return opened;
         }
 
-        Invariant.Holds(_groups.Count < GroupId.CountMax, "a log holds so many groups and no more");
+        if (_groups.Count >= GroupId.CountMax)
+        {
+            throw new InvalidOperationException($"A WAL holds at most {GroupId.CountMax} groups.");
+        }
+
         return Add(group, new WalRecovered(), new EntryTable());
     }
 
@@ -172,7 +176,11 @@ public sealed class Wal : IDisposable
     public bool TryFrame(IReadOnlyList<WalBatch> batches, out DiskWrite? write)
     {
         ArgumentNullException.ThrowIfNull(batches);
-        Invariant.Holds(batches.Count > 0, "a frame carries a hand-over");
+        if (batches.Count == 0)
+        {
+            throw new ArgumentException("A frame needs at least one batch.", nameof(batches));
+        }
+
         return TryBuild(batches, isSeal: false, out write);
     }
 
@@ -191,7 +199,8 @@ public sealed class Wal : IDisposable
     {
         ArgumentNullException.ThrowIfNull(write);
         Invariant.Holds(
-            write.Plan is not null && write.Plan == _outstanding, "the frame that was written is the outstanding one");
+            write.Plan is not null && write.Plan == _outstanding,
+            $"a WAL write of {write.Bytes} bytes is reported as durable, but it is not the frame in flight");
         _segments.Apply(write.Plan);
         _outstanding = null;
         Volatile.Write(ref _writtenFrame, write.Plan.Header.Number);
@@ -385,7 +394,8 @@ public sealed class Wal : IDisposable
     // seal is a frame without records, written when idle so that damage before it cannot look like a torn write.
     private bool TryBuild(IReadOnlyList<WalBatch> batches, bool isSeal, out DiskWrite? write)
     {
-        Invariant.Holds(_outstanding is null, "a frame is built only after the one before is durable");
+        Invariant.Holds(
+            _outstanding is null, $"a WAL frame is built before frame {_outstanding!.Header.Number} is durable");
         write = null;
         if (_postponed is not null || BeforeFirstFrame is not null)
         {
@@ -457,7 +467,10 @@ public sealed class Wal : IDisposable
             }
         }
 
-        Invariant.Holds(taken == batches.Count, "each batch of a frame is that of another group, which was opened");
+        if (taken != batches.Count)
+        {
+            throw new ArgumentException("Each batch must belong to a different, open group.", nameof(batches));
+        }
     }
 
     private static WalBatch? BatchOf(GroupId group, IReadOnlyList<WalBatch> batches)
@@ -466,7 +479,11 @@ public sealed class Wal : IDisposable
         {
             if (batches[i].Group == group)
             {
-                Invariant.Holds(!batches[i].IsEmpty, "a frame carries a hand-over");
+                if (batches[i].IsEmpty)
+                {
+                    throw new ArgumentException("A batch must not be empty.", nameof(batches));
+                }
+
                 return batches[i];
             }
         }

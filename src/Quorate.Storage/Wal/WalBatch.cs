@@ -55,9 +55,16 @@ public sealed class WalBatch(GroupId group)
     /// </summary>
     public void Begin(WriteId id, HardState hardState)
     {
-        Invariant.Holds(id > UpTo, "hand-overs are written in order");
+        if (id <= UpTo)
+        {
+            throw OutOfOrder(id, UpTo);
+        }
+
         UpTo = id;
         HardState = hardState;
+
+        static InvariantViolationException OutOfOrder(WriteId write, WriteId last) =>
+            new($"write {write} is added to a WAL batch after write {last}");
     }
 
     /// <summary>
@@ -65,17 +72,33 @@ public sealed class WalBatch(GroupId group)
     /// </summary>
     public void Add(EntryHeader header, ReadOnlyMemory<byte> record)
     {
-        Invariant.Holds(!IsEmpty, "a record belongs to a hand-over");
-        Invariant.Holds(record.Length == header.Length, "an entry's length is that of its record");
-        Invariant.Holds(
-            Install is null || header.Id.Index > Install.Last.Index, "a record stands behind the marker before it");
+        if (IsEmpty)
+        {
+            throw new InvalidOperationException("Call Begin before adding a record.");
+        }
+
+        if (record.Length != header.Length)
+        {
+            throw new ArgumentException("The record's length must be the one in its header.", nameof(record));
+        }
+
+        if (Install is not null && header.Id.Index <= Install.Last.Index)
+        {
+            throw OutOfOrder(header.Id, Install.Last);
+        }
+
         DropFrom(header.Id.Index);
-        Invariant.Holds(
-            Count == 0 || _headers[^1].Id.Index.Next == header.Id.Index, "records of a batch are consecutive");
+        if (Count != 0 && _headers[^1].Id.Index.Next != header.Id.Index)
+        {
+            throw OutOfOrder(header.Id, _headers[^1].Id);
+        }
 
         _headers.Add(header);
         _records.Add(record);
         Bytes += record.Length;
+
+        static InvariantViolationException OutOfOrder(EntryId entry, EntryId last) =>
+            new($"entry {entry} cannot follow entry or snapshot {last} in a WAL batch");
     }
 
     /// <summary>
@@ -85,7 +108,11 @@ public sealed class WalBatch(GroupId group)
     public void AddInstall(SnapshotMetadata metadata, bool keepSuffix)
     {
         ArgumentNullException.ThrowIfNull(metadata);
-        Invariant.Holds(!IsEmpty, "a marker belongs to a hand-over");
+        if (IsEmpty)
+        {
+            throw new InvalidOperationException("Call Begin before adding a snapshot.");
+        }
+
         var last = metadata.Last.Index;
 
         // An entry that is already in the WAL survives only if it lies after the snapshot's last index and before this

@@ -325,7 +325,7 @@ internal sealed partial class WalRecovery(IFileSystem files, string directory, L
         (TailKind.Nothing, true) => LogEnd.Damaged,
         (TailKind.Remains, true) => LogEnd.Damaged,
         (TailKind.LaterFrame, true) => LogEnd.Damaged,
-        _ => throw new InvariantViolationException("there is nothing else that can stand there"),
+        _ => throw new InvariantViolationException($"cannot classify a WAL tail of kind {tail}"),
     };
 
     // Accepts a torn write after the last valid frame (_end), and throws if a frame that was durable is missing.

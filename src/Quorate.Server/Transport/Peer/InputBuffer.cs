@@ -59,14 +59,24 @@ internal sealed class InputBuffer(int bytesMax, int firstBytes = InputBuffer.Fir
     public void Came(int count)
     {
         _end += count;
-        Invariant.Holds(_end <= _bytes.Length, "what comes fits the room that was given");
+        if (_end > _bytes.Length)
+        {
+            throw Overflow(_end, _bytes.Length);
+        }
+
+        static InvariantViolationException Overflow(int end, int capacity) =>
+            new($"received {end} bytes into a peer buffer of {capacity} bytes");
     }
 
     /// <summary>Consumes bytes that have been parsed.</summary>
     public void Used(int count)
     {
         _start += count;
-        Invariant.Holds(_start <= _end, "no more is understood than came");
+        if (_start > _end)
+        {
+            throw Overrun(_start, _end);
+        }
+
         if (_start < _end)
         {
             return;
@@ -78,6 +88,9 @@ internal sealed class InputBuffer(int bytesMax, int firstBytes = InputBuffer.Fir
         {
             _bytes = [];
         }
+
+        static InvariantViolationException Overrun(int parsed, int received) =>
+            new($"parsed {parsed} bytes from a peer, but received only {received}");
     }
 
     // Moves the unparsed bytes to the front. If they fill more than half of the buffer, also doubles the buffer, up to

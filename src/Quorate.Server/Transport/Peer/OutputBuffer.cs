@@ -95,7 +95,13 @@ internal sealed class OutputBuffer(int bytesMax, ArrayPool<byte>? pool = null)
     public void Sent(int count)
     {
         _sent += count;
-        Invariant.Holds(_sent <= _toSend, "no more is sent than was to be sent");
+        if (_sent > _toSend)
+        {
+            throw Overrun(_sent, _toSend);
+        }
+
+        static InvariantViolationException Overrun(int sent, int queued) =>
+            new($"sent {sent} bytes to a peer, but queued only {queued}");
     }
 
     private static byte[] Kept(byte[] memory) => memory.Length <= KeptBytesMax ? memory : [];
