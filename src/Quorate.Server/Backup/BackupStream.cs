@@ -52,7 +52,8 @@ internal static class BackupStream
             yield return (piece, remaining);
         }
 
-        Invariant.Holds(remaining == 0, "a backup is as long as its outline");
+        Invariant.Holds(
+            remaining == 0, $"a backup has {file.Bytes - remaining} bytes instead of the computed {file.Bytes}");
         yield return (digest.GetHashAndReset(), 0);
     }
 
