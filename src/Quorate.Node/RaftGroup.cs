@@ -114,7 +114,10 @@ internal sealed class RaftGroup : IDisposable
             Space = new SpaceMonitor(_context, view, state, process.ClusterClock, executor, process.QuotaBytes)
             {
                 Disk = _space,
-                Memory = new MemoryMonitor(options, process.Seams.MemoryLimitBytes, process.Logger),
+                Memory = new MemoryMonitor(options, process.Seams.MemoryLimitBytes, process.Logger)
+                {
+                    ClusterId = process.Identity.ClusterId,
+                },
                 IsReclaimingDisk = () => Apply.IsReclaimingDisk,
             },
             DiskStalls = new DiskStallDetector(

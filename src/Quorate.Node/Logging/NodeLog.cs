@@ -326,14 +326,15 @@ internal static partial class NodeLog
     [LoggerMessage(
         1140, LogLevel.Warning,
         "The store uses {UsedMiB} MiB of memory. Puts will be rejected at {AlarmMiB} MiB to stay within the memory "
-        + "limit of {LimitMiB} MiB. To prevent that, " + TypedCommand.StepsToFreeMemory + ".")]
-    public static partial void MemoryIsHigh(this ILogger logger, long usedMiB, long alarmMiB, long limitMiB);
+        + "limit of {LimitMiB} MiB. To prevent that, {Remedy}.")]
+    public static partial void MemoryIsHigh(
+        this ILogger logger, long usedMiB, long alarmMiB, long limitMiB, string remedy);
 
     [LoggerMessage(
         1141, LogLevel.Warning,
         "The store uses {UsedMiB} MiB of memory, too much for the memory limit of {LimitMiB} MiB. The NOSPACE alarm "
-        + "stops puts until it uses less: " + TypedCommand.StepsToFreeMemory + ".")]
-    public static partial void MemoryIsShort(this ILogger logger, long usedMiB, long limitMiB);
+        + "stops puts until it uses less: {Remedy}.")]
+    public static partial void MemoryIsShort(this ILogger logger, long usedMiB, long limitMiB, string remedy);
 
     [LoggerMessage(
         1142, LogLevel.Information,

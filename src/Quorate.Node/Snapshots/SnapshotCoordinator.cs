@@ -222,8 +222,11 @@ internal sealed class SnapshotCoordinator : IDisposable
     /// <summary>Opens a durable snapshot, and returns an installer that the apply loop runs step by step.</summary>
     public SnapshotInstaller BeginInstall(SnapshotMetadata snapshot)
     {
-        var stored = _store.Open(snapshot.Last);
-        Invariant.Holds(stored is not null, "a snapshot whose marker is durable is on the disk");
+        var stored = _store.Open(snapshot.Last) ?? throw new StorageException(
+            _store.Snapshots.Location,
+            $"Snapshot {snapshot.Last} was deleted from {_store.Snapshots.Location} before it could be loaded. Make "
+            + "sure that no other program deletes files there, and restart the node.",
+            inner: null);
 
         // Delete older snapshots. Recovery cannot use them, because the log entries that follow them are gone.
         _store.Retain(count: 1, snapshot.Last.Index);

@@ -48,7 +48,8 @@ internal sealed class SnapshotInstaller : IDisposable
     {
         var machine = _checkpoint?.Complete() ?? _whole!.Complete();
         Invariant.Holds(
-            machine.Applied.Index == Metadata.Last.Index.Value, "a snapshot's state stands where its name says");
+            machine.Applied.Index == Metadata.Last.Index.Value,
+            $"snapshot {Metadata.Last} contains the state at entry {machine.Applied}");
         Dispose();
         return machine;
     }

@@ -148,7 +148,14 @@ internal sealed class SnapshotReceiver(
     private void Complete(ReceivedChunk last)
     {
         var metadata = _metadata!;
-        store.Save(metadata, _import!.Complete());
+        var root = _import!.Complete();
+        if (root.Meta.Applied.Index != metadata.Last.Index.Value)
+        {
+            throw new StateFormatException(
+                $"The snapshot was offered as entry {metadata.Last}, but contains the state at {root.Meta.Applied}.");
+        }
+
+        store.Save(metadata, root);
         facts.SnapshotReceived(metadata, _import.Length);
         _completed = last.Transfer;
         CloseImport();

@@ -44,7 +44,9 @@ internal sealed class SnapshotSource(StoredState stored, int stepBytes) : IBuffe
         if (_start + _count < end)
         {
             var hasWritten = _export.WriteNext(this, stepBytes);
-            Invariant.Holds(hasWritten && _start + _count <= Length, "a checkpoint knows the length of its snapshot");
+            Invariant.Holds(
+                hasWritten && _start + _count <= Length,
+                $"a checkpoint produced {_start + _count} bytes for a snapshot of {Length} bytes");
         }
 
         if (_start + _count < end)

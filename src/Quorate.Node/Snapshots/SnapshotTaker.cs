@@ -57,7 +57,7 @@ internal sealed class SnapshotTaker(
 
     public void Begin(StateCheckpoint checkpoint, SnapshotMetadata metadata)
     {
-        Invariant.Holds(!IsUnderWay, "one snapshot is taken at a time");
+        Invariant.Holds(!IsUnderWay, $"checkpoint {metadata.Last} begins while another one is in progress");
         (_checkpoint, _metadata, _isWanted) = (checkpoint, metadata, false);
         _pacer.Begin(UnflushedBytes);
         _lastAttempt = (space.AvailableBytes, checkpoint.Compact);

@@ -52,6 +52,11 @@ internal sealed class MemoryMonitor(MemberOptions options, long? limitBytes, ILo
     /// <summary>The last measurement; null if there is none yet or no memory limit. Thread-safe.</summary>
     public StoreMemory? Status => _status;
 
+    /// <summary>The cluster that the suggested commands name.</summary>
+    public UInt128 ClusterId { get; init; }
+
+    private string Remedy => TypedCommand.ForCluster(TypedCommand.StepsToFreeMemory, ClusterId);
+
     /// <summary>Whether the store has grown or shrunk so much that it should be measured again now.</summary>
     public bool HasChanged(StoreRoot root) =>
         Math.Abs(root.Stats.RecordBytes + root.Tables.MemoryBytes - _recordBytes) > LimitBytes / SpacePolicy.StepShare;
@@ -95,11 +100,11 @@ internal sealed class MemoryMonitor(MemberOptions options, long? limitBytes, ILo
         var alarm = Math.Max(usual, _extendedBytes);
         if (IsShort && !wasShort)
         {
-            logger.MemoryIsShort(_usedBytes >> 20, limit >> 20);
+            logger.MemoryIsShort(_usedBytes >> 20, limit >> 20, Remedy);
         }
         else if (_isHigh && !wasHigh)
         {
-            logger.MemoryIsHigh(_usedBytes >> 20, alarm >> 20, limit >> 20);
+            logger.MemoryIsHigh(_usedBytes >> 20, alarm >> 20, limit >> 20, Remedy);
         }
         else if ((wasShort && !IsShort) || (wasHigh && !_isHigh))
         {

@@ -197,7 +197,7 @@ internal sealed class SegmentStore : IRecordStore
     {
         lock (_gate)
         {
-            Invariant.Holds(file.Users > 0, "a segment file is closed as often as it is opened");
+            Invariant.Holds(file.Users > 0, $"segment file {file.Id} is closed more often than it was opened");
             if (--file.Users > 0)
             {
                 return false;

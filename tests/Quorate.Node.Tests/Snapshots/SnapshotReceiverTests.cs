@@ -34,10 +34,22 @@ public sealed class SnapshotReceiverTests
         using var directory = NewDirectory(new MemoryFileSystem());
         var receiver = NewReceiver(directory);
 
-        Feed(receiver, HexFile.Read("state"), pieceBytes: 20);
+        Feed(receiver, HexFile.Read("state"), pieceBytes: 20, offered: Last with { Index = new LogIndex(4) });
 
         Assert.Equal(SnapshotAckStatus.Complete, _acks.Sent[^1].Status);
         Assert.True(_inbox.HasWork);
+    }
+
+    [Fact]
+    public void Snapshot_that_contains_another_entry_than_was_offered_is_rejected()
+    {
+        using var directory = NewDirectory(new MemoryFileSystem());
+        var receiver = NewReceiver(directory);
+
+        Feed(receiver, HexFile.Read("state"), pieceBytes: 20, offered: Last with { Index = new LogIndex(5) });
+
+        Assert.Equal(SnapshotAckStatus.Rejected, _acks.Sent[^1].Status);
+        Assert.False(_inbox.HasWork);
     }
 
     private static DataDirectory NewDirectory(MemoryFileSystem files) => DataDirectory.Create(
@@ -50,10 +62,11 @@ public sealed class SnapshotReceiverTests
         _inbox,
         new GroupLogger(NullLogger.Instance, new NodeMetrics(null), []));
 
-    private static void Feed(SnapshotReceiver receiver, byte[] state, int pieceBytes)
+    private static void Feed(SnapshotReceiver receiver, byte[] state, int pieceBytes, EntryId? offered = null)
     {
-        var metadata = new SnapshotMetadata(Last, new LogIndex(1), new ClusterConfig([new NodeId(1)]));
-        var transfer = new TransferId(new Term(2), Last);
+        var last = offered ?? Last;
+        var metadata = new SnapshotMetadata(last, new LogIndex(1), new ClusterConfig([new NodeId(1)]));
+        var transfer = new TransferId(new Term(2), last);
         for (var at = 0; at < state.Length; at += pieceBytes)
         {
             var piece = state.AsSpan(at, Math.Min(pieceBytes, state.Length - at)).ToArray();
