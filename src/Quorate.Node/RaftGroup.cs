@@ -114,7 +114,10 @@ internal sealed class RaftGroup : IDisposable
             Space = new SpaceMonitor(_context, view, state, process.ClusterClock, executor, process.QuotaBytes)
             {
                 Disk = _space,
-                Memory = new MemoryMonitor(_context.Memory, options.InMemory, process.Logger),
+                Memory = new MemoryMonitor(_context.Memory, options.InMemory, process.Logger)
+                {
+                    ClusterId = process.Identity.ClusterId,
+                },
                 IsReclaimingDisk = () => Apply.IsReclaimingDisk,
                 AreCheckpointsFailing = () => snapshots.IsFailing,
             },

@@ -44,6 +44,11 @@ internal sealed class MemoryMonitor(MemoryPlan plan, bool inMemory, ILogger logg
     /// <summary>The last measurement; null if there is none yet or no memory limit. Thread-safe.</summary>
     public StoreMemory? Status => _status;
 
+    /// <summary>The cluster that the suggested commands name.</summary>
+    public UInt128 ClusterId { get; init; }
+
+    private string Remedy => TypedCommand.ForCluster(TypedCommand.StepsToFreeMemory, ClusterId);
+
     /// <summary>Whether the store has grown or shrunk so much that it should be measured again now.</summary>
     public bool HasChanged(StoreRoot root) =>
         Math.Abs(root.Stats.RecordBytes + root.Tables.MemoryBytes - _recordBytes) > LimitBytes / SpacePolicy.StepShare;
@@ -82,11 +87,11 @@ internal sealed class MemoryMonitor(MemoryPlan plan, bool inMemory, ILogger logg
         var alarm = Math.Max(usual, _extendedBytes);
         if (IsShort && !wasShort)
         {
-            logger.MemoryIsShort(_usedBytes >> 20, limit >> 20);
+            logger.MemoryIsShort(_usedBytes >> 20, limit >> 20, Remedy);
         }
         else if (_isHigh && !wasHigh)
         {
-            logger.MemoryIsHigh(_usedBytes >> 20, alarm >> 20, limit >> 20);
+            logger.MemoryIsHigh(_usedBytes >> 20, alarm >> 20, limit >> 20, Remedy);
         }
         else if ((wasShort && !IsShort) || (wasHigh && !_isHigh))
         {
