@@ -62,7 +62,7 @@ from_conda_forge() {
 
 # The programs that the process tests and the fault checks start. strace injects disk faults.
 install_test_tools() {
-  install_missing from_debian strace ip:iproute2 curl script:bsdutils
+  install_missing from_debian strace ip:iproute2 curl script:bsdutils gpg
   install_missing unpacked_from_debian etcd:etcd-server etcdctl:etcd-client promtool:prometheus
   install_missing from_conda_forge weed:seaweedfs
 }

@@ -17,6 +17,7 @@ public sealed partial class CliLayersTests
         ["Network"] = 3,
         ["Parsing"] = 4,
         ["S3"] = 5,
+        ["Encryption"] = 5,
         ["Serve"] = 6,
         ["Ctl"] = 6,
         ["Certs"] = 6,
@@ -64,7 +65,7 @@ public sealed partial class CliLayersTests
     // Matches a folder's namespace in a using directive or a qualified name. Also matches the class QuorateCommand by
     // name, because any folder can use it without a using directive.
     [GeneratedRegex(
-        @"(\bCli\.|(?<![\w.]))(?<name>Text|Platform|Errors|Terminal|Network|Parsing|S3"
+        @"(\bCli\.|(?<![\w.]))(?<name>Text|Platform|Errors|Terminal|Network|Parsing|S3|Encryption"
         + @"|Serve|Ctl|Certs|Dev|Learn|Offline|Shell|Help|QuorateCommand)(\.[A-Z]|;$)")]
     private static partial Regex Reference();
 

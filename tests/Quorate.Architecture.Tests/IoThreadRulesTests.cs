@@ -10,7 +10,7 @@ public sealed class IoThreadRulesTests
 {
     // Serve, and the folders that it may use.
     private static readonly string[] CliFolders =
-        ["Serve", "S3", "Parsing", "Terminal", "Network", "Errors", "Platform", "Text"];
+        ["Serve", "S3", "Encryption", "Parsing", "Terminal", "Network", "Errors", "Platform", "Text"];
 
     private static IEnumerable<string> NodeFiles => Repository.FilesUnder(
         ".cs",

@@ -12,6 +12,9 @@ internal sealed class S3Destination(S3Url folder, S3Settings settings) : IBackup
     private readonly S3Connection _s3 = new(settings);
     private readonly string _prefix = folder.Child("").Key;
 
+    /// <summary>Verifies the backups.</summary>
+    public BackupContent Content { get; init; } = BackupContent.Unencrypted;
+
     public bool IsShared => true;
 
     public string PathOf(string name) => folder.Child(name).ToString();
@@ -122,7 +125,7 @@ internal sealed class S3Destination(S3Url folder, S3Settings settings) : IBackup
             using var stored = new S3Download(_s3, folder.Child(name), cancellationToken) { BytesMax = bytes };
             try
             {
-                BackupContent.Verify(name, stored, cancellationToken);
+                Content.Verify(name, stored, cancellationToken);
                 stored.CopyTo(Stream.Null);
                 return stored.Digest;
             }

@@ -9,6 +9,9 @@ public sealed class BackupStatus
     /// <summary>Whether this node skips uploading backups because the leader uploads them.</summary>
     public bool Standby { get; init; }
 
+    /// <summary>The id of the key that this node encrypts backups with; null if it does not encrypt them.</summary>
+    public string? KeyId { get; init; }
+
     /// <summary>The last good backup; null if the node knows of none.</summary>
     public BackupDetails? Latest { get; init; }
 

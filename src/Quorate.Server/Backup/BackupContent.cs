@@ -3,15 +3,62 @@ using System.Security.Cryptography;
 
 namespace Quorate.Server;
 
-/// <summary>Compresses and verifies a backup as a stream. A name that ends in <c>.gz</c> means gzip.</summary>
-internal static class BackupContent
+/// <summary>
+/// Compresses, encrypts and verifies a backup as a stream. A name that ends in <c>.gz</c> or <c>.gz.gpg</c> means gzip.
+/// </summary>
+/// <param name="cipher">Encrypts every backup, whatever its name; null for no encryption.</param>
+internal sealed class BackupContent(IBackupCipher? cipher)
 {
+    private const string EncryptedSuffix = ".gpg";
     private const int DigestBytes = SHA256.HashSizeInBytes;
     private const int StepBytes = 64 << 10;
 
-    public static bool IsGzip(string name) => name.EndsWith(".gz", StringComparison.OrdinalIgnoreCase);
+    public static BackupContent Unencrypted { get; } = new(cipher: null);
 
-    public static void Write(string name, Stream target, Action<Stream> write)
+    /// <summary>The id of the key; null without encryption.</summary>
+    public string? KeyId => cipher?.KeyId;
+
+    public static bool IsEncrypted(string name) => name.EndsWith(EncryptedSuffix, StringComparison.OrdinalIgnoreCase);
+
+    /// <summary>Whether a backup of this name is stored as it is, neither compressed nor encrypted.</summary>
+    public bool IsRaw(string name) => cipher is null && !IsGzip(name);
+
+    public void Write(string name, Stream target, Action<Stream> write)
+    {
+        if (cipher is null)
+        {
+            Compress(name, target, write);
+            return;
+        }
+
+        cipher.Encrypt(target, content => Compress(name, content, write));
+    }
+
+    /// <exception cref="InvalidDataException">
+    /// The backup cannot be decrypted or decompressed, or its content does not end with the SHA-256 of the rest.
+    /// </exception>
+    public void Verify(string name, Stream stored, CancellationToken cancellationToken)
+    {
+        if (cipher is null)
+        {
+            VerifyDigest(name, stored, cancellationToken);
+            return;
+        }
+
+        try
+        {
+            cipher.Decrypt(stored, content => VerifyDigest(name, content, cancellationToken));
+        }
+        catch (DecryptionException fault)
+        {
+            throw new InvalidDataException("the stored copy is damaged: it cannot be decrypted", fault);
+        }
+    }
+
+    private static bool IsGzip(string name) => name.EndsWith(".gz", StringComparison.OrdinalIgnoreCase)
+        || name.EndsWith($".gz{EncryptedSuffix}", StringComparison.OrdinalIgnoreCase);
+
+    private static void Compress(string name, Stream target, Action<Stream> write)
     {
         if (!IsGzip(name))
         {
@@ -26,8 +73,7 @@ internal static class BackupContent
         gzip.Dispose();
     }
 
-    /// <exception cref="InvalidDataException">The content does not end with the SHA-256 of the rest.</exception>
-    public static void Verify(string name, Stream stored, CancellationToken cancellationToken)
+    private static void VerifyDigest(string name, Stream stored, CancellationToken cancellationToken)
     {
         using var gzip = IsGzip(name) ? new GZipStream(stored, CompressionMode.Decompress, leaveOpen: true) : null;
         using var digest = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);

@@ -4,7 +4,7 @@ using Quorate.Storage;
 namespace Quorate.Server;
 
 /// <summary>Backups in a directory. A file gets its name only after it has been synced and verified.</summary>
-internal sealed class BackupDirectory(string path) : IBackupDestination
+internal sealed class BackupDirectory(string path, BackupContent content) : IBackupDestination
 {
     private const string PartialSuffix = ".partial";
 
@@ -16,7 +16,8 @@ internal sealed class BackupDirectory(string path) : IBackupDestination
     /// <summary>Validates the path, and tries to create the directory.</summary>
     /// <param name="path">The directory.</param>
     /// <param name="dataDirectory">The node's data directory, which must not contain it.</param>
-    public static BackupDirectory Open(string path, string dataDirectory)
+    /// <param name="content">Verifies the backups.</param>
+    public static BackupDirectory Open(string path, string dataDirectory, BackupContent content)
     {
         path = Path.GetFullPath(path);
         var relative = Path.GetRelativePath(dataDirectory, path);
@@ -26,7 +27,7 @@ internal sealed class BackupDirectory(string path) : IBackupDestination
         }
 
         // Only a wrong setting fails startup. Any other error may be an outage of a file share, and fails the backups.
-        var directory = new BackupDirectory(path) { _mustCreate = true };
+        var directory = new BackupDirectory(path, content) { _mustCreate = true };
         _ = OptionalPath.TryCheck(() =>
         {
             for (var part = path; part is not null; part = Path.GetDirectoryName(part))
@@ -129,11 +130,11 @@ internal sealed class BackupDirectory(string path) : IBackupDestination
         DiskSync.File(file);
     }
 
-    private static void VerifyFile(string location, string name, CancellationToken cancellationToken)
+    private void VerifyFile(string location, string name, CancellationToken cancellationToken)
     {
         using var stored = File.OpenRead(location);
-        BackupContent.Verify(name, stored, cancellationToken);
-        if (!BackupContent.IsGzip(name))
+        content.Verify(name, stored, cancellationToken);
+        if (content.IsRaw(name))
         {
             // Opening the backup validates every page, which needs a file with random access.
             using var file = new RealFileSystem().Open(location, writable: false);

@@ -10,8 +10,9 @@ namespace Quorate.Server;
 /// <param name="TakenAt">When it was started.</param>
 /// <param name="Revision">The revision of the store.</param>
 /// <param name="IsGzip">Whether it is compressed.</param>
+/// <param name="KeyId">The id of the key that encrypts it; null if it is not encrypted.</param>
 internal sealed partial record BackupName(
-    NodeId Member, uint? Directory, DateTimeOffset TakenAt, long Revision, bool IsGzip)
+    NodeId Member, uint? Directory, DateTimeOffset TakenAt, long Revision, bool IsGzip, string? KeyId = null)
 {
     private const string TimeFormat = "yyyyMMdd'T'HHmmss'Z'";
     private static readonly CultureInfo Plain = CultureInfo.InvariantCulture;
@@ -23,7 +24,8 @@ internal sealed partial record BackupName(
         && long.TryParse(parts[4].Value, Plain, out var revision)
             ? new BackupName(
                 new NodeId(Convert.ToUInt64(parts[1].Value, 16)),
-                parts[3].Success ? Convert.ToUInt32(parts[3].Value, 16) : null, time, revision, parts[5].Success)
+                parts[3].Success ? Convert.ToUInt32(parts[3].Value, 16) : null, time, revision, parts[6].Success,
+                parts[5].Success ? parts[5].Value : null)
             : null;
 
     /// <summary>
@@ -34,8 +36,12 @@ internal sealed partial record BackupName(
 
     public override string ToString() =>
         $"quorate-{Member.Value:x16}-{TakenAt.UtcDateTime.ToString(TimeFormat, Plain)}"
-        + $"{(Directory is null ? "" : $"-{Directory:x8}")}-r{Revision}.db{(IsGzip ? ".gz" : "")}";
+        + $"{(Directory is null ? "" : $"-{Directory:x8}")}-r{Revision}"
+        + $"{(KeyId is null ? "" : $"-k{KeyId}")}.db{(IsGzip ? ".gz" : "")}{(KeyId is null ? "" : ".gpg")}";
 
-    [GeneratedRegex(@"^quorate-([0-9a-f]{16})-([0-9TZ]+)(?:-([0-9a-f]{8}))?-r([1-9][0-9]*)\.db(\.gz)?\z")]
+    // A name has both a key id and ".gpg", or neither. So retention spares a copy that a user has made with gpg.
+    [GeneratedRegex(
+        @"^quorate-([0-9a-f]{16})-([0-9TZ]+)(?:-([0-9a-f]{8}))?-r([1-9][0-9]*)"
+        + @"(?:-k([0-9a-f]{8}))?\.db(\.gz)?(?(5)\.gpg)\z")]
     private static partial Regex Pattern();
 }

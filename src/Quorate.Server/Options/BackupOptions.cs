@@ -32,6 +32,12 @@ public sealed record BackupOptions
     /// </summary>
     internal Func<IBackupDestination>? OpenRemote { get; init; }
 
+    /// <summary>
+    /// Encodes and verifies the backups. Only the executable gives it a key, because this library does not reference
+    /// an implementation of OpenPGP.
+    /// </summary>
+    internal BackupContent Content { get; init; } = BackupContent.Unencrypted;
+
     internal IEnumerable<string> Faults()
     {
         if (Directory is not null && string.IsNullOrWhiteSpace(Directory))

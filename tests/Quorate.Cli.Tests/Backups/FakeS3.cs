@@ -27,6 +27,8 @@ internal sealed class FakeS3 : IAsyncDisposable
     /// <summary>Handles each request. It is given the normal handler, which it may call.</summary>
     public Func<HttpContext, Func<Task>, Task> Intercept { get; set; } = static (_, serve) => serve();
 
+    public IEnumerable<SeenRequest> Seen => _server.Seen;
+
     public string ETag { get; set; } = "\"0-1\"";
 
     public bool DamagesObjects { get; set; }

@@ -23,9 +23,11 @@ public sealed class S3BackupTests : IAsyncLifetime
         _folder.Dispose();
     }
 
-    [Fact]
+    [Theory]
+    [InlineData(Url)]
+    [InlineData(Url + ".gpg")]
     [Trait("Tier", "System")]
-    public async Task Multipart_backup_and_its_restore_succeed_despite_server_errors_and_broken_connections()
+    public async Task Multipart_backup_and_its_restore_succeed_despite_server_errors_and_broken_connections(string url)
     {
         await StartNodeAsync();
         for (var key = 0; key < 9; key++)
@@ -37,11 +39,12 @@ public sealed class S3BackupTests : IAsyncLifetime
         _s3.Reject = _ => ++requests % 2 == 1 && requests < 10 ? 503 : null;
         _s3.ResponseBytesMax = 5_000_000;
 
-        var saved = await AtNodeAsync("snapshot", "save", Url);
-        var restored = await RunAsync("snapshot", "restore", Url, "--data-dir", _folder);
+        var saved = await AtNodeAsync(["snapshot", "save", url, .. KeyFlagFor(url)]);
+        var restored = await RunAsync(
+            ["snapshot", "restore", url, "--data-dir", Path.Combine(_folder, "data"), .. KeyFlagFor(url)]);
 
         Assert.True(saved.ExitCode == 0, saved.Error);
-        Assert.Equal(["a b+c/x.db"], _s3.Objects.Keys);
+        Assert.Equal([url["s3://bucket/".Length..]], _s3.Objects.Keys);
         Assert.Equal(8 << 20, _s3.LargestRequestBytes);
         Assert.Contains("Restored 9 keys", restored.Out + restored.Error);
     }
@@ -64,12 +67,14 @@ public sealed class S3BackupTests : IAsyncLifetime
     [Theory]
     [InlineData(Url)]
     [InlineData(Url + ".gz")]
+    [InlineData(Url + ".gpg")]
+    [InlineData(Url + ".gz.gpg")]
     public async Task Uploaded_backup_is_deleted_if_the_stored_copy_is_corrupt(string url)
     {
         await StartNodeAsync();
         _s3.DamagesObjects = true;
 
-        var run = await AtNodeAsync("snapshot", "save", url);
+        var run = await AtNodeAsync(["snapshot", "save", url, .. KeyFlagFor(url)]);
 
         Assert.Contains("the stored copy is damaged", run.Error);
         Assert.Equal(5, run.ExitCode);
@@ -137,6 +142,9 @@ public sealed class S3BackupTests : IAsyncLifetime
 
     private static string ForeignKey(int member, int year) =>
         $"p/quorate-{member:x16}-{year}0101T000000Z-0000abcd-r1.db";
+
+    private string[] KeyFlagFor(string url) =>
+        Path.GetExtension(url) == ".gpg" ? ["--backup-key-file", TestKey.Current.WriteTo(_folder)] : [];
 
     private async Task<string> AwaitStatusAsync(string text)
     {

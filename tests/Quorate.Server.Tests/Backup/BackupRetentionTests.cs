@@ -152,9 +152,13 @@ public sealed class BackupRetentionTests : IAsyncLifetime
         _status = StatusOf(member: 0, generation: 0);
         var own = new BackupName(_status.Raft.Self, (uint)_status.DirectoryId, _now, Revision: 1, IsGzip: false);
         var peer = own with { Member = _status.Members[1].Id, Directory = (uint)_status.Members[1].Directory };
+        var encrypted = own with { IsGzip = true, KeyId = "0123abcd" };
         string[] spared =
-            [$"{own}.copy", $"{peer}", $"{own with { Directory = 77 }}", $"{own with { Directory = null }}"];
-        Array.ForEach([.. spared, $"{own}"], name => _destination.Files[name] = 1);
+        [
+            $"{own}.copy", $"{peer}", $"{own with { Directory = 77 }}", $"{own with { Directory = null }}",
+            $"{own}.gpg", $"{encrypted}"[..^".gpg".Length],
+        ];
+        Array.ForEach([.. spared, $"{own}", $"{encrypted}"], name => _destination.Files[name] = 1);
         var catalog = NewCatalog(keep: 1);
 
         Save(catalog, revision: 5, bytes: 1);

@@ -145,7 +145,7 @@ public sealed class ScheduledBackupTests : IAsyncLifetime
     [Fact]
     public void Backup_that_is_damaged_or_incomplete_leaves_no_file()
     {
-        using var directory = BackupDirectory.Open(Backups, "data");
+        using var directory = BackupDirectory.Open(Backups, "data", BackupContent.Unencrypted);
         byte[] damaged = [.. new BoltWriter([new("key", [])]).Write().SelectMany(pages => pages), .. new byte[32]];
 
         var fault = Assert.Throws<InvalidDataException>(() => Save(file => file.Write(damaged)));

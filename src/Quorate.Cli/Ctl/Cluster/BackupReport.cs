@@ -13,42 +13,48 @@ internal static class BackupReport
     private static readonly TableColumn[] Columns =
     [
         new("name"), new("state"), new("last-good"), new("revision", 2) { IsNumber = true },
-        new("size", 3) { IsNumber = true }, new("destination", 1) { MayBeCut = true },
+        new("size", 3) { IsNumber = true },
     ];
+
+    private static readonly TableColumn Destination = new("destination", 1) { MayBeCut = true };
 
     public static void PrintTable(ClientCall call, IEnumerable<NodeReport> nodes)
     {
-        TableRow[] rows =
-        [
-            .. from node in nodes
-               where node.Status?.Backup is not null
-               select Row(node.Status!.Me?.Name ?? "", node.Status.Backup!),
-        ];
-        if (rows.Length > 0)
+        NodeStatus[] scheduled = [.. from node in nodes where node.Status?.Backup is not null select node.Status];
+        if (scheduled.Length == 0)
         {
-            call.Context.Out.WriteLine();
-            call.Context.Out.WriteLine("backups");
-            call.Print(Columns, rows);
+            return;
         }
+
+        var showsKeys = scheduled.Any(static status => status.Backup!.KeyId is not null);
+        TableColumn[] columns = showsKeys ? [.. Columns, new("key"), Destination] : [.. Columns, Destination];
+        TableRow[] rows = [.. scheduled.Select(status => Row(status.Me?.Name ?? "", status.Backup!, showsKeys))];
+        call.Context.Out.WriteLine();
+        call.Context.Out.WriteLine("backups");
+        call.Print(columns, rows);
     }
 
     /// <summary>Formats the backup state as <c>name=value</c> fields, to append to a node's status line.</summary>
-    public static string Fields(BackupStatus? backup) => backup switch
-    {
-        null => "",
-        { Latest: { } latest } =>
-            $" backup={StateOf(backup)} last-backup={latest.TakenAt.UtcDateTime:s}Z backup-revision={latest.Revision}",
-        _ => $" backup={StateOf(backup)} last-backup=none",
-    };
+    public static string Fields(BackupStatus? backup) => backup is null
+        ? ""
+        : $" backup={StateOf(backup)} {LatestFields(backup.Latest)}"
+            + (backup.KeyId is null ? "" : $" backup-key={backup.KeyId}");
 
-    private static TableRow Row(string name, BackupStatus backup) => new(
-        name, StateOf(backup),
-        backup.Latest is null ? "none" : $"{SpanText.Rounded(TimeSpan.FromSeconds(backup.Latest.AgeSeconds))} ago",
-        $"{backup.Latest?.Revision}", backup.Latest is null ? "" : SizeText.Of(backup.Latest.Bytes),
-        backup.Destination ?? "")
+    private static string LatestFields(BackupDetails? latest) => latest is null
+        ? "last-backup=none"
+        : $"last-backup={latest.TakenAt.UtcDateTime:s}Z backup-revision={latest.Revision}";
+
+    private static TableRow Row(string name, BackupStatus backup, bool showsKey)
     {
-        Style = backup.IsFailing ? LineStyle.Bad : LineStyle.Plain,
-    };
+        var latest = backup.Latest;
+        var age = latest is null ? "none" : $"{SpanText.Rounded(TimeSpan.FromSeconds(latest.AgeSeconds))} ago";
+        var size = latest is null ? "" : SizeText.Of(latest.Bytes);
+        string[] key = showsKey ? [backup.KeyId ?? "none"] : [];
+        return new([name, StateOf(backup), age, $"{latest?.Revision}", size, .. key, backup.Destination ?? ""])
+        {
+            Style = backup.IsFailing ? LineStyle.Bad : LineStyle.Plain,
+        };
+    }
 
     private static string StateOf(BackupStatus backup) => backup switch
     {

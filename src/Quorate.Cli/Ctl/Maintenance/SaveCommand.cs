@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Quorate.Cli.Ctl.Printing;
+using Quorate.Cli.Encryption;
 using Quorate.Cli.Errors;
 using Quorate.Cli.Parsing;
 using Quorate.Cli.Platform;
@@ -29,7 +30,9 @@ internal static class SaveCommand
         {
             Description = "Also save the member list, for `quorate snapshot members`.",
         };
+        var key = BackupKeyOption.ForWriting();
         command.Options.Add(withMembers);
+        command.Options.Add(key);
         options.AddTo(command);
         ClientCommand.SetBody(command, options, context, async (parsed, call, cancellationToken) =>
         {
@@ -42,7 +45,7 @@ internal static class SaveCommand
 
             try
             {
-                using var output = new SnapshotOutput(path, context);
+                using var output = new SnapshotOutput(path, key.Load(parsed, context), context);
 
                 // Do not intercept signals when writing to a pipe: there is nothing to clean up, and a write may block.
                 using var stop = output.IsStream ? null : new Interruption(context, cancellationToken);
@@ -51,7 +54,7 @@ internal static class SaveCommand
                     ? await call.AskAsync(client => client.Cluster.GetMembersAsync(cancellationToken: token), token)
                     : null;
                 var saved = await SaveAsync(call, endpoint, output, members, token);
-                Print(call, output.IsStandardOutput ? context.Error : context.Out, path, saved);
+                Print(call, output.IsStandardOutput ? context.Error : context.Out, path, saved, output.KeyId);
                 return ExitCodes.Ok;
             }
             catch (QuorateException fault)
@@ -112,7 +115,7 @@ internal static class SaveCommand
         }
     }
 
-    private static void Print(ClientCall call, TextWriter output, string path, SavedSnapshot saved)
+    private static void Print(ClientCall call, TextWriter output, string path, SavedSnapshot saved, string? keyId)
     {
         if (call.WantsJson)
         {
@@ -121,11 +124,20 @@ internal static class SaveCommand
                 json.WriteString("path", path);
                 json.WriteNumber("bytes", saved.Bytes);
                 json.WriteString("version", saved.StorageVersion);
+                if (keyId is not null)
+                {
+                    json.WriteString("keyId", keyId);
+                }
             }));
             return;
         }
 
         output.WriteLine(path == "-" ? "Snapshot written to standard output" : $"Snapshot saved at {path}");
+        if (keyId is not null)
+        {
+            output.WriteLine($"Encrypted with the key {keyId}");
+        }
+
         if (saved.StorageVersion.Length > 0)
         {
             output.WriteLine($"Server version {saved.StorageVersion}");

@@ -1,3 +1,4 @@
+using Quorate.Cli.Encryption;
 using Quorate.Cli.Errors;
 using Quorate.Cli.Parsing;
 using Quorate.Cli.Platform;
@@ -15,20 +16,23 @@ internal sealed class SnapshotOutput : IDisposable
     private const int LinksMax = 40;
 
     private readonly CliContext _context;
+    private readonly BackupContent _content;
     private readonly string _name;
     private readonly string _path = "";
     private readonly S3Url? _url;
     private readonly FileStream? _pipe;
 
     /// <summary>Opens the output. For a named pipe, this waits for a reader.</summary>
-    public SnapshotOutput(string name, CliContext context)
+    public SnapshotOutput(string name, IBackupCipher? cipher, CliContext context)
     {
         (_name, _context) = (name, context);
+        _content = new BackupContent(cipher);
         if (BackupUrl.IsUrl(name))
         {
             _url = S3Url.Parse(name) is { Name.Length: > 0 } url
                 ? url
                 : throw CommandException.Usage($"name the object to create, such as {name.TrimEnd('/')}/backup.db");
+            BackupKeyOption.CheckName(_url.ToString(), cipher);
             return;
         }
 
@@ -40,9 +44,18 @@ internal sealed class SnapshotOutput : IDisposable
         }
 
         _pipe = IsStandardOutput ? null : OpenIfPipe(new FileInfo(_path));
+
+        // A pipe or a device needs no suffix, because its name is often not the user's choice.
+        if (!IsStream || BackupContent.IsEncrypted(name))
+        {
+            BackupKeyOption.CheckName(name, cipher);
+        }
     }
 
     public bool IsStandardOutput { get; }
+
+    /// <inheritdoc cref="BackupContent.KeyId"/>
+    public string? KeyId => _content.KeyId;
 
     /// <summary>Whether the output is a stream, such as a pipe, where a partial write cannot be undone.</summary>
     public bool IsStream => IsStandardOutput || _pipe is not null;
@@ -52,21 +65,24 @@ internal sealed class SnapshotOutput : IDisposable
     {
         if (_url is not null)
         {
-            using var bucket = new S3Destination(_url.Parent, S3Settings.Read(_context.Environment));
+            using var bucket = new S3Destination(_url.Parent, S3Settings.Read(_context.Environment))
+            {
+                Content = _content,
+            };
             bucket.Save(
-                _url.Name, target => BackupContent.Write(_url.Name, target, write), expectedBytes, cancellationToken);
+                _url.Name, target => _content.Write(_url.Name, target, write), expectedBytes, cancellationToken);
             DeleteEarlierAttempts(bucket, _url.Name, cancellationToken);
         }
         else if (IsStream)
         {
-            BackupContent.Write(_name, _pipe ?? (Stream)new StandardOutput(_context), write);
+            _content.Write(_name, _pipe ?? (Stream)new StandardOutput(_context), write);
         }
         else
         {
             DurableFile.ReplaceAsync(_path, file =>
             {
-                var target = BackupContent.IsGzip(_name) ? new SyncingStream((FileStream)file) : file;
-                BackupContent.Write(_name, target, write);
+                var target = _content.IsRaw(_name) ? file : new SyncingStream((FileStream)file);
+                _content.Write(_name, target, write);
                 return Task.CompletedTask;
             }).GetAwaiter().GetResult();
         }

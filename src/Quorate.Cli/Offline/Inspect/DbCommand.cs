@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Text;
 using Quorate.Cli.Ctl;
 using Quorate.Cli.Ctl.Printing;
+using Quorate.Cli.Encryption;
 using Quorate.Cli.Errors;
 using Quorate.Cli.Offline.Salvage;
 using Quorate.Cli.Offline.Snapshots;
@@ -11,6 +12,7 @@ using Quorate.Cli.Terminal;
 using Quorate.Cli.Text;
 using Quorate.Node;
 using Quorate.Storage;
+using IBackupCipher = Quorate.Server.IBackupCipher;
 
 namespace Quorate.Cli.Offline.Inspect;
 
@@ -38,9 +40,10 @@ internal static class DbCommand
         var prefix = new Option<string>("--prefix") { Description = "Show only these keys.", HelpName = "PREFIX" };
         var depth = NumberOption.Create("--depth", "Group keys by this many path segments.", usual: 2);
         var limit = NumberOption.Create("--limit", "Show the largest N; 0 shows all.", usual: 20, most: int.MaxValue);
+        var key = BackupKeyOption.ForReading();
         var command = new Command("inspect", "Show which prefixes use the space.")
         {
-            path, directory, prefix, depth, limit,
+            path, directory, prefix, depth, limit, key,
         };
         var options = new ClientOptions(context) { HasFields = true };
         options.AddFormsTo(command);
@@ -54,7 +57,7 @@ internal static class DbCommand
             };
             var under = Encoding.UTF8.GetBytes(parsed.GetValue(prefix) ?? "");
             var source = SnapshotInput.IsPath(given) ? OfflineCommand.FullPath(given, context) : given;
-            return WithHistory(context, source, history =>
+            return WithHistory(context, source, key.Load(parsed, context), history =>
             {
                 var groups = PrefixUsage.Measure(history, under, parsed.GetValue(depth), (int)parsed.GetValue(limit));
                 Listing().Print(context, options.FormOf(parsed.CommandResult), groups);
@@ -64,11 +67,12 @@ internal static class DbCommand
         return command;
     }
 
-    private static int WithHistory(CliContext context, string path, Func<IEnumerable<Mvcc.KeyVersion>, int> use)
+    private static int WithHistory(
+        CliContext context, string path, IBackupCipher? cipher, Func<IEnumerable<Mvcc.KeyVersion>, int> use)
     {
         if (!Directory.Exists(path))
         {
-            return new SnapshotInput(context, path).Use(backup => use(backup.Versions));
+            return new SnapshotInput(context, path, cipher).Use(backup => use(backup.Versions));
         }
 
         // Opening a data directory may write to it, for recovery or migration. OverlayFileSystem keeps the real files

@@ -42,14 +42,15 @@ internal static class ListCommand
     {
         using IBackupDestination destination = BackupUrl.IsUrl(location)
             ? new S3Destination(S3Url.Parse(location), S3Settings.Read(context.Environment))
-            : Directory.Exists(location) ? new BackupDirectory(location)
+            : Directory.Exists(location) ? new BackupDirectory(location, BackupContent.Unencrypted)
             : throw new CommandException($"directory not found: {location}") { Code = "not_found" };
         try
         {
             return
             [
                 .. from file in destination.List(CancellationToken.None)
-                   where file.Name.Split('.') is [_, .., "db"] or [_, .., "db", "gz"]
+                   where file.Name.Split('.')
+                       is [_, .., "db"] or [_, .., "db", "gz" or "gpg"] or [_, .., "db", "gz", "gpg"]
                    let name = BackupName.Parse(file.Name)
                    let time = (name?.TakenAt ?? file.ModifiedAt).UtcDateTime
                    orderby time, name?.Revision, file.Name

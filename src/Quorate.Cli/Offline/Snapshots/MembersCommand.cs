@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Quorate.Cli.Ctl.Maintenance;
+using Quorate.Cli.Encryption;
 using Quorate.Cli.Errors;
 using Quorate.Cli.Parsing;
 using Quorate.Cli.Platform;
@@ -21,11 +22,12 @@ internal static class MembersCommand
             Description = "Fail unless a member has this name.",
             HelpName = "NAME",
         };
-        var command = new Command("members", "Print a snapshot's saved members as NAME=URL,...") { source, name };
+        var key = BackupKeyOption.ForReading();
+        var command = new Command("members", "Print a snapshot's saved members as NAME=URL,...") { source, name, key };
         OfflineCommand.SetBody(command, context, parsed =>
         {
             var path = HomePath.Expand(parsed.GetRequiredValue(source), context.Environment);
-            return new SnapshotInput(context, path).UseFile(file =>
+            return new SnapshotInput(context, path, key.Load(parsed, context)).UseFile(file =>
             {
                 var backup = new BackupFile(file);
                 var members = SavedMembers.Read(file)

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Quorate.Cli.Ctl.Maintenance;
 using Quorate.Cli.Ctl.Printing;
+using Quorate.Cli.Encryption;
 using Quorate.Cli.Errors;
 using Quorate.Cli.Parsing;
 using Quorate.Cli.Platform;
@@ -30,14 +31,16 @@ internal static class RestoreCommand
         {
             file,
         };
+        var key = BackupKeyOption.ForReading();
         options.AddTo(command);
+        command.Options.Add(key);
         command.Options.Add(skip);
         command.Options.Add(json);
         OfflineCommand.SetBody(command, context, parsed =>
         {
             var path = HomePath.Expand(parsed.GetRequiredValue(file), context.Environment);
             var member = options.ReadMember(parsed, context);
-            return new SnapshotInput(context, path, member.DataDirectory).Use(backup =>
+            return new SnapshotInput(context, path, key.Load(parsed, context), member.DataDirectory).Use(backup =>
             {
                 var state = options.ReadState(parsed, backup, context);
                 if (!parsed.GetValue(skip))

@@ -2,6 +2,7 @@ using System.CommandLine;
 using Quorate.Cli.Ctl;
 using Quorate.Cli.Ctl.Maintenance;
 using Quorate.Cli.Ctl.Printing;
+using Quorate.Cli.Encryption;
 using Quorate.Cli.Errors;
 using Quorate.Cli.Parsing;
 using Quorate.Cli.Platform;
@@ -22,9 +23,13 @@ internal static class SnapshotCommand
     private static Command CreateStatus(CliContext context)
     {
         var (file, options) = (SaveCommand.FileArgument(), new ClientOptions(context) { HasFields = true });
-        var command = new Command("status", "Verify a snapshot and show its hash, revision, keys and size.") { file };
+        var key = BackupKeyOption.ForReading();
+        var command = new Command("status", "Verify a snapshot and show its hash, revision, keys and size.")
+        {
+            file, key,
+        };
         options.AddFormsTo(command);
-        OfflineCommand.SetBody(command, context, parsed => new SnapshotInput(context, PathOf(parsed)).Use(backup =>
+        OfflineCommand.SetBody(command, context, parsed => InputOf(parsed).Use(backup =>
         {
             if (backup.HasDigest)
             {
@@ -36,7 +41,8 @@ internal static class SnapshotCommand
         }));
         return command;
 
-        string PathOf(ParseResult parsed) => HomePath.Expand(parsed.GetRequiredValue(file), context.Environment);
+        SnapshotInput InputOf(ParseResult parsed) => new(
+            context, HomePath.Expand(parsed.GetRequiredValue(file), context.Environment), key.Load(parsed, context));
     }
 
     private static Listing<BackupFile> StatusListing() => new(

@@ -1,5 +1,6 @@
 using System.IO.Compression;
 using System.IO.Pipelines;
+using Quorate.Cli.Encryption;
 using Quorate.Cli.Errors;
 using Quorate.Cli.Platform;
 using Quorate.Cli.S3;
@@ -12,19 +13,37 @@ using Quorate.Storage;
 namespace Quorate.Cli.Offline.Snapshots;
 
 /// <summary>
-/// Opens a snapshot from a file, a pipe, standard input or S3, compressed or not. Reading it needs random access, so
-/// anything but a plain file is first copied to a temporary file that disappears with the process.
+/// Opens a snapshot from a file, a pipe, standard input or S3. It may be compressed and encrypted. Reading it needs
+/// random access, so anything but a plain file is first copied to a temporary file that disappears with the process.
+/// The copy of an encrypted snapshot is used only after its integrity check has passed.
 /// </summary>
 /// <param name="context">The process.</param>
 /// <param name="source">A path, an S3 URL, or <c>-</c>.</param>
+/// <param name="cipher">Decrypts the snapshot if it is encrypted; null if the user gave no key.</param>
 /// <param name="dataDirectory">A directory, which need not exist yet, whose disk should hold the copy.</param>
-internal sealed class SnapshotInput(CliContext context, string source, string? dataDirectory = null)
+internal sealed class SnapshotInput(
+    CliContext context, string source, IBackupCipher? cipher, string? dataDirectory = null)
 {
     private const int StepBytes = 1 << 20;
 
-    private static ReadOnlySpan<byte> GzipMagic => [0x1f, 0x8b];
+    // Enough to recognize each encoding.
+    private const int StartBytes = 16;
+
+    // Gzip may be both inside and outside of the encryption, as after `quorate snapshot save - | gzip`.
+    private const int LayersMax = 3;
+
+    private enum Layer
+    {
+        None,
+        Gzip,
+        OpenPgp,
+        UnsupportedOpenPgp,
+    }
 
     private string Name => source == "-" ? "standard input" : source;
+
+    // Only a scheduled backup has it.
+    private string? KeyIdInName => BackupName.Parse(Path.GetFileName(source))?.KeyId;
 
     public static bool IsPath(string source) => source != "-" && !BackupUrl.IsUrl(source);
 
@@ -34,7 +53,7 @@ internal sealed class SnapshotInput(CliContext context, string source, string? d
     /// </summary>
     public int Use(Func<BackupFile, int> use) => UseFile(file => use(new BackupFile(file)));
 
-    /// <summary>Like <see cref="Use"/>, but passes the uncompressed file.</summary>
+    /// <summary>Like <see cref="Use"/>, but passes the decrypted and uncompressed file.</summary>
     public int UseFile(Func<IFile, int> use)
     {
         try
@@ -62,6 +81,10 @@ internal sealed class SnapshotInput(CliContext context, string source, string? d
         {
             throw new CommandException(fault.Message);
         }
+        catch (DecryptionException)
+        {
+            throw NotDecrypted(cipher!.KeyId);
+        }
     }
 
     private IFile Download(S3Url url)
@@ -86,8 +109,8 @@ internal sealed class SnapshotInput(CliContext context, string source, string? d
         }
 
         using var file = new FileStream(source, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete);
-        Span<byte> start = stackalloc byte[GzipMagic.Length];
-        return file.CanSeek && !start[..RandomAccess.Read(file.SafeFileHandle, start, 0)].SequenceEqual(GzipMagic)
+        Span<byte> start = stackalloc byte[StartBytes];
+        return file.CanSeek && LayerOf(start[..RandomAccess.Read(file.SafeFileHandle, start, 0)]) == Layer.None
             ? new RealFileSystem().Open(source, writable: false)
             : Copy(file);
     }
@@ -98,21 +121,24 @@ internal sealed class SnapshotInput(CliContext context, string source, string? d
         Code = "not_found",
     };
 
+    private CommandException NoKey() => new(
+        $"{Name} is encrypted{(KeyIdInName is { } id ? $" with the key {id}" : "")}: add --{BackupKeyFile.Flag} FILE");
+
+    private CommandException NotDecrypted(string keyId) => new(KeyIdInName switch
+    {
+        null => $"cannot decrypt {Name}: its key is not {keyId}, or it is damaged; use the key that it was saved with, "
+            + "or another copy. If gpg encrypted it, try `gpg --decrypt`",
+        var named when named == keyId =>
+            $"cannot decrypt {Name}: the key {keyId} is right, but the file is damaged; use another copy or backup",
+        var named => $"cannot decrypt {Name}: it needs the key {named}, but the given key is {keyId}",
+    });
+
     private IFile Copy(Stream stored)
     {
-        using var content = Decompress(stored);
-        using var progress = new ProgressDisplay(context);
-        var (copy, buffer, length) = (CreateTemporary(), new byte[StepBytes], 0L);
+        var copy = CreateTemporary();
         try
         {
-            while (content.ReadAtLeast(buffer, buffer.Length, throwOnEndOfStream: false) is > 0 and var read)
-            {
-                copy.Write(length, buffer.AsSpan(0, read));
-                length += read;
-                var download = stored as S3Download;
-                progress.Report("reading", download?.ReceivedBytes ?? length, download?.TotalBytes);
-            }
-
+            Decode(stored, LayersMax, content => Fill(copy, content, stored as S3Download));
             return copy;
         }
         catch (StorageException fault)
@@ -132,15 +158,54 @@ internal sealed class SnapshotInput(CliContext context, string source, string? d
         }
     }
 
-    // Detects gzip by its first bytes, because a pipe has no file extension.
-    private static Stream Decompress(Stream stored)
+    private void Fill(IFile copy, Stream content, S3Download? download)
+    {
+        using var progress = new ProgressDisplay(context);
+        var (buffer, length) = (new byte[StepBytes], 0L);
+        while (content.ReadAtLeast(buffer, buffer.Length, throwOnEndOfStream: false) is > 0 and var read)
+        {
+            copy.Write(length, buffer.AsSpan(0, read));
+            length += read;
+            progress.Report("reading", download?.ReceivedBytes ?? length, download?.TotalBytes);
+        }
+    }
+
+    // Detects each layer by its first bytes, because a pipe has no file extension.
+    private void Decode(Stream stored, int layersLeft, Action<Stream> read)
     {
         var reader = PipeReader.Create(stored, new StreamPipeReaderOptions(bufferSize: StepBytes, leaveOpen: true));
-        var start = reader.ReadAtLeastAsync(GzipMagic.Length).AsTask().GetAwaiter().GetResult().Buffer;
-        var isGzip = start.FirstSpan.StartsWith(GzipMagic);
+        var start = reader.ReadAtLeastAsync(StartBytes).AsTask().GetAwaiter().GetResult().Buffer;
+        var layer = layersLeft > 0 ? LayerOf(start.FirstSpan) : Layer.None;
         reader.AdvanceTo(start.Start);
-        return isGzip ? new GZipStream(reader.AsStream(), CompressionMode.Decompress) : reader.AsStream();
+        using var content = reader.AsStream();
+        switch (layer)
+        {
+            case Layer.Gzip:
+                using (var gzip = new GZipStream(content, CompressionMode.Decompress))
+                {
+                    Decode(gzip, layersLeft - 1, read);
+                }
+
+                break;
+            case Layer.OpenPgp:
+                (cipher ?? throw NoKey()).Decrypt(content, decrypted => Decode(decrypted, layersLeft - 1, read));
+                break;
+            case Layer.UnsupportedOpenPgp:
+                throw new CommandException(
+                    $"{Name} is encrypted to a public key or has ASCII armor: decrypt it with `gpg --decrypt` first");
+            default:
+                read(content);
+                break;
+        }
     }
+
+    private static Layer LayerOf(ReadOnlySpan<byte> start) => start switch
+    {
+        [0x1f, 0x8b, ..] => Layer.Gzip,
+        _ when OpenPgpCipher.IsMessage(start) => Layer.OpenPgp,
+        _ when OpenPgpCipher.IsUnsupportedMessage(start) => Layer.UnsupportedOpenPgp,
+        _ => Layer.None,
+    };
 
     private IFile CreateTemporary()
     {

@@ -18,7 +18,7 @@ internal sealed class ConfigFile
     private static readonly string[] Critical =
     [
         "data-dir", "initial-cluster", "initial-cluster-state", "client-cert-auth", "trusted-ca-file", "crl-file",
-        "allowed-cn", "allowed-hostname", "root-password-file",
+        "allowed-cn", "allowed-hostname", "root-password-file", "backup-key-file",
     ];
 
     private readonly string _path;

@@ -1,5 +1,6 @@
 using System.Text;
 using Microsoft.Extensions.Logging;
+using Quorate.Cli.Encryption;
 using Quorate.Cli.Errors;
 using Quorate.Cli.Network;
 using Quorate.Cli.Parsing;
@@ -33,6 +34,7 @@ internal sealed class ServeSettingsReader(
         addresses.ResolveClientUrls(keepsPort);
         ResolveName();
         ResolveJoin();
+        ResolveBackupKey();
         ResolveBackup();
         CheckCombinations();
         _node.DataDirectory = ReadDataDirectory(_node.MemberName, _node.InMemory);
@@ -127,6 +129,31 @@ internal sealed class ServeSettingsReader(
             : _values.ClusterState == "existing" || _node.Join.Targets.Count > 0 || draft.StartsUnconfigured;
     }
 
+    private void ResolveBackupKey()
+    {
+        if (_values.BackupKeyFile is not { } path)
+        {
+            return;
+        }
+
+        var source = raw.SourceOf(BackupKeyFile.Flag);
+        if (_node.Backup.Directory is null)
+        {
+            // The variable may be meant for the snapshot commands in the same shell or container.
+            raw.Require(source == BackupKeyFile.Variable, $"{source} needs --backup-dir");
+            return;
+        }
+
+        try
+        {
+            _node.Backup = _node.Backup with { Content = new BackupContent(BackupKeyFile.Load(source, path)) };
+        }
+        catch (CommandException fault)
+        {
+            raw.Require(false, fault.Message);
+        }
+    }
+
     private void ResolveBackup()
     {
         if (BackupUrl.IsUrl(_node.Backup.Directory))
@@ -156,7 +183,11 @@ internal sealed class ServeSettingsReader(
         {
             var url = S3Url.Parse(text);
             var settings = new S3Settings(environment, _values.S3Addressing, _values.S3KmsKeyId);
-            _node.Backup = _node.Backup with { OpenRemote = () => new S3Destination(url, settings) };
+            var content = _node.Backup.Content;
+            _node.Backup = _node.Backup with
+            {
+                OpenRemote = () => new S3Destination(url, settings) { Content = content },
+            };
         }
         catch (CommandException fault)
         {

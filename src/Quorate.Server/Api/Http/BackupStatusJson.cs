@@ -4,14 +4,15 @@ namespace Quorate.Server.Api.Http;
 
 /// <summary>Scheduled backups in <c>GET /status</c>.</summary>
 internal sealed record BackupStatusJson(
-    string Destination, bool Standby, SavedBackupJson? Latest, long Failures, string? Error, bool Overdue)
+    string Destination, bool Standby, SavedBackupJson? Latest, long Failures, string? Error, bool Overdue,
+    string? KeyId)
 {
     public static BackupStatusJson Of(BackupScheduler backups) => new(
         backups.Destination.PathOf(""), backups.IsStandby,
         backups.Latest is not { } latest ? null : new(
             backups.Destination.PathOf(latest.Name.ToString()), $"{latest.Name.TakenAt.UtcDateTime:s}Z",
             (long)backups.AgeOf(latest).TotalSeconds, latest.Name.Revision, latest.Bytes),
-        backups.Failures, backups.Error, backups.IsOverdue);
+        backups.Failures, backups.Error, backups.IsOverdue, backups.KeyId);
 
     /// <summary>Null unless backups need attention.</summary>
     public static string? WarningOf(BackupScheduler? backups)
@@ -22,6 +23,8 @@ internal sealed record BackupStatusJson(
             { IsOverdue: true, IsStandby: true } =>
                 "overdue: only the leader uploads them, so check its log and that it has the same --backup-dir",
             { IsOverdue: true } => "overdue: check whether the destination is slow or unresponsive",
+            { KeyId: null, Latest.Name.KeyId: { } keyId } =>
+                $"not encrypted on this member, although the last one has the key {keyId}: set --backup-key-file",
             _ => null,
         };
         return problem is null ? null : $"Scheduled backups are {problem}. " + (backups!.Latest is { } latest

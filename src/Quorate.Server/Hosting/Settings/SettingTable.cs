@@ -165,6 +165,8 @@ internal static class SettingTable
             (o, v) => o.Backup = o.Backup with { KeepWeekly = v }, o => o.Backup.KeepWeekly),
         Row("backup-gzip", "Backup:Gzip", Switch, "Compress scheduled backups with gzip.",
             (o, v) => o.Backup = o.Backup with { Gzip = v }, o => o.Backup.Gzip),
+        HostRow("backup-key-file", key: null, Text("FILE"), "Encrypt scheduled backups with the key in this file.",
+            (o, v) => o.BackupKeyFile = o.ExpandPath(v)),
         HostRow("backup-s3-kms-key-id", key: null, OptionalText("KEY"),
             "Encrypt backups in S3 with this KMS key (SSE-KMS).", (o, v) => o.S3KmsKeyId = v),
         HostRow("backup-s3-addressing", key: null, OneOf("auto", "path", "virtual").EmptyIsDefault(),

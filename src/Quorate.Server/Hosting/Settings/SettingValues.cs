@@ -42,6 +42,8 @@ internal sealed class SettingValues(EmbeddedNodeOptions node)
 
     public string CompactionMode { get; set; } = "periodic";
 
+    public string? BackupKeyFile { get; set; }
+
     public string? S3KmsKeyId { get; set; }
 
     public string S3Addressing { get; set; } = "auto";

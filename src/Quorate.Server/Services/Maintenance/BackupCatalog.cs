@@ -38,7 +38,7 @@ internal sealed partial class BackupCatalog(
     {
         { OpenRemote: { } open } => new(open(), space: null, options, logger),
         { Directory: { } path } => new(
-            BackupDirectory.Open(path, settings.DataDirectory),
+            BackupDirectory.Open(path, settings.DataDirectory, options.Content),
             new BackupSpace(path, settings.DataDirectory, settings.DiskReserveBytes, DiskRoom.Measure),
             options, logger),
         _ => null,
@@ -77,7 +77,8 @@ internal sealed partial class BackupCatalog(
         CancellationToken cancellationToken)
     {
         DeleteBestEffort(() => destination.DeleteUnfinished(IsAbandoned, cancellationToken));
-        var name = new BackupName(status.Raft.Self, (uint)status.DirectoryId, now, revision, options.Gzip);
+        var name = new BackupName(
+            status.Raft.Self, (uint)status.DirectoryId, now, revision, options.Gzip, options.Content.KeyId);
         var file = name.ToString();
         var expectedBytes = 0L;
         var measured = pieces.Select(piece =>
@@ -90,7 +91,7 @@ internal sealed partial class BackupCatalog(
         _unverified[file] = 0;
         var saved = AddVerified(name, destination.Save(
             file,
-            target => BackupContent.Write(file, target, content => Copy(measured, content, cancellationToken)),
+            target => options.Content.Write(file, target, content => Copy(measured, content, cancellationToken)),
             () => expectedBytes, cancellationToken));
         LogSaved(logger, destination.PathOf(file), revision, saved.Bytes);
         VerifyFailedSaves(cancellationToken);

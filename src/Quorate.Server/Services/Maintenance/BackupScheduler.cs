@@ -32,6 +32,9 @@ internal sealed partial class BackupScheduler(
 
     public TimeSpan Interval => options.Interval;
 
+    /// <summary>The id of the key that this member encrypts backups with; null if it has none.</summary>
+    public string? KeyId => options.Content.KeyId;
+
     /// <summary>Whether this member leaves the backups to the leader.</summary>
     public bool IsStandby => Destination.IsShared && member.Raft.Role != RaftRole.Leader;
 

@@ -1,0 +1,57 @@
+using System.CommandLine;
+using Quorate.Cli.Errors;
+using Quorate.Cli.Parsing;
+using Quorate.Cli.Platform;
+using Quorate.Server;
+
+namespace Quorate.Cli.Encryption;
+
+/// <summary>The <c>--backup-key-file</c> option of a command that reads or writes a backup.</summary>
+internal sealed class BackupKeyOption : Option<string>
+{
+    private BackupKeyOption(string description)
+        : base($"--{BackupKeyFile.Flag}")
+    {
+        Description = $"{description} [env: {BackupKeyFile.Variable}]";
+        HelpName = "FILE";
+    }
+
+    public static BackupKeyOption ForReading() => new("The key of an encrypted backup.");
+
+    public static BackupKeyOption ForWriting() => new("Encrypt with this key; a file's name must end in .gpg.");
+
+    /// <summary>Rejects a file name that would misstate whether the backup is encrypted.</summary>
+    /// <exception cref="CommandException">Only one of the key and the suffix is given.</exception>
+    public static void CheckName(string name, IBackupCipher? cipher)
+    {
+        if (BackupContent.IsEncrypted(name) && cipher is null)
+        {
+            throw CommandException.Usage($"{name} ends in .gpg, so it needs a key: add --{BackupKeyFile.Flag} FILE");
+        }
+
+        if (!BackupContent.IsEncrypted(name) && cipher is not null)
+        {
+            throw CommandException.Usage(
+                $"--{BackupKeyFile.Flag} or {BackupKeyFile.Variable} is set, so the backup is encrypted and its name "
+                + $"must end in .gpg: use {name}.gpg");
+        }
+    }
+
+    /// <summary>Loads the key that the option or its variable names. Returns null if neither is set.</summary>
+    /// <exception cref="CommandException">The file cannot be read, or has no valid key.</exception>
+    public IBackupCipher? Load(ParseResult parsed, CliContext context)
+    {
+        if (parsed.GetValue(this) is { } path)
+        {
+            // An empty value usually comes from an unset shell variable, and must not turn encryption off.
+            return string.IsNullOrWhiteSpace(path)
+                ? throw CommandException.Usage($"{Name} must not be empty")
+                : BackupKeyFile.Load(Name, HomePath.Expand(path, context.Environment));
+        }
+
+        // As `quorate serve` does, remove the quotes that `docker run --env-file` leaves in a value.
+        return context.Environment(BackupKeyFile.Variable)?.Trim().Trim('"', '\'') is { Length: > 0 } named
+            ? BackupKeyFile.Load(BackupKeyFile.Variable, HomePath.Expand(named, context.Environment))
+            : null;
+    }
+}
