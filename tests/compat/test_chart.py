@@ -17,6 +17,7 @@ from chart import ALL_VALUES, BEFORE_CHART, MANIFEST, NAMESPACE, by_kind, render
     ("tls.existingSecret=a,tls.certManager.issuerRef.name=b", "only one"),
     ("prometheusRule.enabled=true", "needs podMonitor"),
     ("restore.from=s3://backups/prod/,restore.deadline=2020-01-01T00:00:00Z", "restore.from"),
+    ("restore.from=s3://backups/one.db.gpg,restore.deadline=2020-01-01T00:00:00Z", "needs backup.keySecret"),
     ("restore.from=s3://backups/one.db", "within the next 24 hours"),
     ("restore.from=s3://backups/one.db,restore.deadline=2999-01-01T00:00:00Z", "within the next 24 hours"),
 ])
@@ -86,6 +87,17 @@ def test_an_upgrade_that_stops_a_member_is_rejected(upgrade, readiness, values, 
 ])
 def test_other_upgrades_are_accepted(upgrade, readiness, values):
     upgrade(readiness, values)
+
+
+def test_every_container_gets_the_backup_key():
+    pod = by_kind(render(ALL_VALUES))["StatefulSet"]["spec"]["template"]["spec"]
+    containers = pod["containers"] + pod["initContainers"]
+
+    assert {"name": "backup-key", "secret": {"secretName": "backup-key"}} in pod["volumes"]
+    assert [container["name"] for container in containers] == ["quorate", "maintenance", "restore"]
+    for container in containers:
+        folder = next(mount["mountPath"] for mount in container["volumeMounts"] if mount["name"] == "backup-key")
+        assert {"name": "QUORATE_BACKUP_KEY_FILE", "value": f"{folder}/prod.key"} in container["env"]
 
 
 def test_scaling_restarts_no_pod():

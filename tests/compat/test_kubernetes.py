@@ -179,6 +179,22 @@ def test_a_backup_in_s3_is_restored_only_once_although_the_values_stay_set(kube)
     assert_waiting(kube, "unconfigured", *INITIAL)
 
 
+def test_an_encrypted_backup_in_s3_is_restored_with_the_key_from_its_secret(kube):
+    start_s3(kube.network, "backups")
+    kube.secrets["quorate-s3"] = CREDENTIALS
+    (kube.network.folder / "backup.key").write_text("0123456789abcdef" * 4 + "\n")
+    install(kube, backup={"url": "s3://backups/prod", "interval": "1s"},
+            s3={"endpoint": ENDPOINT, "addressing": "path", "existingSecret": "quorate-s3"})
+    follow(kube, "Encrypting backups", "Rolling updates")
+    until("an encrypted backup", lambda: ".db.gz.gpg," in
+          kube.pods["quorate-0"].shell("quorate snapshot list s3://backups/prod | tail -n 1"))
+    upgrade(kube, "backup.url=,bootstrap=false")
+    kube.lose_volumes(*INITIAL)
+
+    follow(kube, "Restoring a backup", "From S3")
+    assert_cluster(kube, 3, "green")
+
+
 def test_the_manifest_upgrades_an_existing_cluster_and_restores_a_file(kube):
     kube.apply(BEFORE_CHART.read_text())
     kube.pods["quorate-0"].quorate("put", "color", "green")

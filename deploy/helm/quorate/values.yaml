@@ -66,6 +66,11 @@ backup:
   keepDaily: 0
   keepWeekly: 0
   gzip: true
+  # A Secret with the key that encrypts backups, and decrypts them for a restore. Keep a copy outside the cluster:
+  # without it, the backups are lost.
+  keySecret: ""
+  # The name of the key in that Secret.
+  keyFile: backup.key
 
 restore:
   # The URL of one backup in S3. Initial members with empty volumes restore it. Setting it also turns bootstrap off.

@@ -68,6 +68,9 @@ volumeMounts:
   {{- if .Values.auth.existingSecret }}
   - {name: auth, mountPath: /run/quorate/auth, readOnly: true}
   {{- end }}
+  {{- if .Values.backup.keySecret }}
+  - {name: backup-key, mountPath: /run/quorate/backup, readOnly: true}
+  {{- end }}
   {{- with .Values.extraVolumeMounts }}
   {{- toYaml . | nindent 2 }}
   {{- end }}
@@ -120,6 +123,9 @@ env:
   {{- end }}
   {{- with .Values.s3.kmsKeyId }}
   - {name: QUORATE_BACKUP_S3_KMS_KEY_ID, value: {{ quote . }}}
+  {{- end }}
+  {{- if .Values.backup.keySecret }}
+  - {name: QUORATE_BACKUP_KEY_FILE, value: /run/quorate/backup/{{ .Values.backup.keyFile | default "backup.key" }}}
   {{- end }}
   {{- with .Values.extraEnv }}
   {{- toYaml . | nindent 2 }}

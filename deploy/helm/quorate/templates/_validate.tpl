@@ -27,6 +27,9 @@
 {{- fail "podLabels cannot set app.kubernetes.io/name, which is the selector. Set fullnameOverride." }}
 {{- end }}
 
+{{- if and (hasSuffix ".gpg" (.restore.from | default "")) (not .backup.keySecret) }}
+{{- fail "restore.from is encrypted, so it needs backup.keySecret. See docs/operations/kubernetes.md#encrypting-backups." }}
+{{- end }}
 {{- if .restore.from }}
 {{- $example := dateInZone "2006-01-02T15:04:05Z" (dateModify "1h" now) "UTC" }}
 {{- $latest := dateModify "24h" now | unixEpoch | int64 }}

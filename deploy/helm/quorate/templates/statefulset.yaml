@@ -162,6 +162,10 @@ spec:
         - name: auth
           secret: {secretName: {{ quote . }}}
         {{- end }}
+        {{- with .Values.backup.keySecret }}
+        - name: backup-key
+          secret: {secretName: {{ quote . }}}
+        {{- end }}
         {{- with .Values.extraVolumes }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
