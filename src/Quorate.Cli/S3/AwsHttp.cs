@@ -20,6 +20,8 @@ internal sealed class AwsHttp : HttpClientFactory, IDisposable
 
     private readonly string _server;
     private readonly TimeProvider _time;
+    private readonly bool _usesProxy;
+    private HttpClient? _client;
     private volatile Attempt? _attempt;
 
     /// <param name="server">The server's name in errors.</param>
@@ -27,15 +29,15 @@ internal sealed class AwsHttp : HttpClientFactory, IDisposable
     /// <param name="usesProxy">Whether the proxy variables apply.</param>
     public AwsHttp(string server, TimeProvider time, bool usesProxy = true)
     {
-        (_server, _time) = (server, time);
-        Client = new OutgoingHttp
-        {
-            OnProgress = () => _attempt?.OnProgress(),
-            Wrap = handler => new AwsResponseFilter(handler, error => _attempt?.Error = error),
-        }.CreateClient(Timeout.InfiniteTimeSpan, handler => handler.UseProxy = usesProxy);
+        _server = server;
+        _time = time;
+        _usesProxy = usesProxy;
     }
 
-    public HttpClient Client { get; }
+    /// <summary>Returns the CAs to trust. It is called at the first request, so that it cannot fail startup.</summary>
+    public Func<CaBundle?> FindCaBundle { get; init; } = static () => null;
+
+    public HttpClient Client => _client ??= CreateClient();
 
     /// <summary>Sends a request, and repeats it after a transient failure.</summary>
     /// <param name="action">What the request does, to follow "cannot" in an error.</param>
@@ -77,11 +79,25 @@ internal sealed class AwsHttp : HttpClientFactory, IDisposable
 
     public override bool DisposeHttpClientsAfterUse(IClientConfig clientConfig) => false;
 
-    public void Dispose() => Client.Dispose();
+    public void Dispose() => _client?.Dispose();
+
+    private HttpClient CreateClient()
+    {
+        var check = new CertificateCheck(_server, FindCaBundle(), _time);
+        return new OutgoingHttp
+        {
+            OnProgress = () => _attempt?.OnProgress(),
+            Wrap = handler => new AwsResponseFilter(handler, error => _attempt?.Error = error),
+        }.CreateClient(Timeout.InfiniteTimeSpan, handler =>
+        {
+            handler.UseProxy = _usesProxy;
+            check.ApplyTo(handler.SslOptions);
+        });
+    }
 
     private AwsException Explain(Exception fault) => fault switch
     {
-        AwsException known => known,
+        _ when fault.GetBaseException() is AwsException known => known,
         OperationCanceledException or TimeoutException =>
             new($"{_server} did not respond in time") { IsTransient = true },
         { InnerException: DialException dial } => new($"{_server}: {dial.Message}") { IsTransient = true },

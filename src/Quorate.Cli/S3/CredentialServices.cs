@@ -111,7 +111,10 @@ internal sealed class CredentialServices(S3Settings settings, CancellationToken 
         Role role, AWSCredentials source,
         Func<AmazonSecurityTokenServiceClient, CancellationToken, Task<IssuedCredentials?>> send)
     {
-        using var http = new AwsHttp(settings.StsEndpoint ?? "the AWS token service", settings.Time);
+        using var http = new AwsHttp(settings.StsEndpoint ?? "the AWS token service", settings.Time)
+        {
+            FindCaBundle = settings.FindCaBundle,
+        };
         var config = new AmazonSecurityTokenServiceConfig { HttpClientFactory = http };
         settings.Apply(config, settings.StsEndpoint, S3Settings.DefaultRegion);
         using var client = new AmazonSecurityTokenServiceClient(source, config);

@@ -6,7 +6,11 @@ namespace Quorate.Cli.S3;
 /// <summary>Configures the S3 client, and makes blocking calls with current credentials.</summary>
 internal sealed class S3Connection(S3Settings settings) : IDisposable
 {
-    private readonly AwsHttp _http = new(settings.Endpoint ?? "S3", settings.Time);
+    private readonly AwsHttp _http = new(settings.Endpoint ?? "S3", settings.Time)
+    {
+        FindCaBundle = settings.FindCaBundle,
+    };
+
     private readonly CredentialCache _credentials = new(settings);
     private AmazonS3Client? _client;
 

@@ -36,6 +36,20 @@ internal sealed class S3Settings(Func<string, string?> environment, string addre
 
     public string? Variable(string name) => NonEmpty(environment(name));
 
+    /// <summary>Returns the CAs to trust instead of the system's, if the variable or the profile names any.</summary>
+    public CaBundle? FindCaBundle()
+    {
+        const string name = "AWS_CA_BUNDLE";
+        if (Variable(name) is { } path)
+        {
+            return new CaBundle(name, HomePath.Expand(path, environment));
+        }
+
+        return ReadProfile(ProfileName).TryGetValue("ca_bundle", out var inProfile)
+            ? new CaBundle("the AWS profile's ca_bundle", HomePath.Expand(inProfile, environment))
+            : null;
+    }
+
     public bool UsesPathStyle(bool isCustomEndpoint) => addressing == "auto" ? isCustomEndpoint : addressing == "path";
 
     /// <summary>Sets a client's endpoint and region. Without any region, the SDK asks the EC2 instance.</summary>

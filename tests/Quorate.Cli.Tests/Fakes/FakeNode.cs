@@ -1,8 +1,11 @@
 using System.Collections.Concurrent;
+using System.Net;
+using System.Net.Security;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
+using Microsoft.AspNetCore.Server.Kestrel.Https;
 using Microsoft.Extensions.Logging;
 
 namespace Quorate.Cli.Tests.Fakes;
@@ -21,11 +24,24 @@ internal sealed class FakeNode : IAsyncDisposable
 
     public string Endpoint => new Uri(_app.Urls.First()).Authority;
 
-    public static async Task<FakeNode> StartAsync(Func<SeenRequest, HttpResponse, Task> answer)
+    public static async Task<FakeNode> StartAsync(
+        Func<SeenRequest, HttpResponse, Task> answer, SslStreamCertificateContext? certificate = null)
     {
         var builder = WebApplication.CreateSlimBuilder();
         builder.Logging.ClearProviders();
-        builder.WebHost.UseUrls("http://127.0.0.1:0");
+        builder.WebHost.ConfigureKestrel(kestrel => kestrel.Listen(IPAddress.Loopback, port: 0, listener =>
+        {
+            if (certificate is not null)
+            {
+                listener.UseHttps(new TlsHandshakeCallbackOptions
+                {
+                    OnConnection = _ => new(new SslServerAuthenticationOptions
+                    {
+                        ServerCertificateContext = certificate,
+                    }),
+                });
+            }
+        }));
         var node = new FakeNode(builder.Build());
         node._app.Run(async context =>
         {
