@@ -10,6 +10,10 @@ namespace Quorate.Mvcc;
 /// </remarks>
 public readonly record struct RangeQuery(ReadOnlyMemory<byte> Key, ReadOnlyMemory<byte> RangeEnd = default)
 {
+    // The options that few queries have share one field. Every get copies this struct several times, and with a fourth
+    // reference in it, each copy would call a slower helper of the runtime.
+    private readonly RareOptions? _rare;
+
     /// <summary>The revision to read at; 0 or less is the newest.</summary>
     public long Revision { get; init; }
 
@@ -35,7 +39,11 @@ public readonly record struct RangeQuery(ReadOnlyMemory<byte> Key, ReadOnlyMemor
     /// Where to resume: the cursor from an earlier result of the same query at the same revision, or empty to start at
     /// the beginning. Not used in transactions.
     /// </summary>
-    public ReadOnlyMemory<byte> Cursor { get; init; }
+    public ReadOnlyMemory<byte> Cursor
+    {
+        get => _rare?.Cursor ?? default;
+        init => _rare = RareOptions.Of(value, KeyFilter);
+    }
 
     /// <summary>Drops keys whose mod revision is less; 0 is unset.</summary>
     public long MinModRevision { get; init; }
@@ -56,7 +64,11 @@ public readonly record struct RangeQuery(ReadOnlyMemory<byte> Key, ReadOnlyMemor
     internal bool ReadsKeptHistory { get; init; }
 
     /// <summary>Drops keys by their names; null for none. Not valid in transactions.</summary>
-    internal KeyFilter? KeyFilter { get; init; }
+    internal KeyFilter? KeyFilter
+    {
+        get => _rare?.KeyFilter;
+        init => _rare = RareOptions.Of(Cursor, value);
+    }
 
     /// <summary>Whether any filter by revision or by name is set.</summary>
     internal bool Filters =>
@@ -67,4 +79,10 @@ public readonly record struct RangeQuery(ReadOnlyMemory<byte> Key, ReadOnlyMemor
     /// a field other than the key but gives no sort direction.
     /// </summary>
     public bool CutsBeforeSorting => Order == SortOrder.None && OrderBy != SortTarget.Key && Limit > 0 && !Filters;
+
+    private sealed record RareOptions(ReadOnlyMemory<byte> Cursor, KeyFilter? KeyFilter)
+    {
+        public static RareOptions? Of(ReadOnlyMemory<byte> cursor, KeyFilter? filter) =>
+            cursor.IsEmpty && filter is null ? null : new(cursor, filter);
+    }
 }
