@@ -92,7 +92,10 @@ internal sealed class SilentStreamChecker : IWatchOwner
     {
         var member = _host.Member;
         var status = _host.Status;
-        Demand(status.Conflict?.Reason != "twin", "is the real member, but was rejected as a twin");
+
+        // A peer may accept a resumed machine while the member is down. ResumedMachines checks that the member returns.
+        var mayBeRejected = _cluster.Plan.Has(FaultKind.MachineResumed);
+        Demand(mayBeRejected || status.Conflict?.Reason != "twin", "is the real member, but was rejected as a twin");
         var isGone = member != _member || member.Corruption is not null || status.IsRejected || member.IsCutOff
             || member.HasLeft || member.NodeState == NodeState.Unconfigured;
         Demand(!isGone || HasEnded(_stream), "is no active member and keeps a stream open");

@@ -19,6 +19,7 @@ internal sealed class SimCluster : IDisposable
     private readonly Relocator _relocator;
     private readonly Restorer _restorer;
     private readonly DirectoryCopies _copies;
+    private readonly ResumedMachines _resumed;
     private readonly LateLeader _lateLeader;
     private readonly LogLoss _logLoss;
     private readonly AbandonedLeases _abandonedLeases;
@@ -72,6 +73,7 @@ internal sealed class SimCluster : IDisposable
         _relocator = new Relocator(this, _random.Fork("relocator"));
         _restorer = new Restorer(this, _random.Fork("restorer"));
         _copies = new DirectoryCopies(this, _random.Fork("copies"));
+        _resumed = new ResumedMachines(this, _random.Fork("resumed machines"));
         _lateLeader = new LateLeader(this, _random.Fork("late leader"));
         _logLoss = new LogLoss(this, _random.Fork("log loss"));
         Corrupter = new Corrupter(this, _random.Fork("corrupter"));
@@ -206,6 +208,7 @@ internal sealed class SimCluster : IDisposable
             _relocator.Begin();
             _restorer.Begin();
             _copies.Begin();
+            _resumed.Begin();
             _lateLeader.Begin();
             _logLoss.Begin();
             Corrupter.Begin();
@@ -219,6 +222,7 @@ internal sealed class SimCluster : IDisposable
             IsFaulty = false;
             _regions.End();
             _restorer.End();
+            _resumed.End();
             _logLoss.End();
             Corrupter.RequireEnd();
             var core = _faults.Heal();
@@ -248,6 +252,7 @@ internal sealed class SimCluster : IDisposable
     public void Dispose()
     {
         _copies.Dispose();
+        _resumed.Dispose();
         foreach (var node in Nodes)
         {
             node.Dispose();

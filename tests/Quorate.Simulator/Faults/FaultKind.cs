@@ -172,4 +172,5 @@ internal enum FaultKind
     BandwidthShared,
     DirectoryCopied,
     TwinRejected,
+    MachineResumed,
 }
