@@ -49,19 +49,29 @@ internal static class HandshakeValidator
     /// Checks a connection from a member's process while another process with that member id still seems connected.
     /// Either the member has restarted, or two processes are running on copies of its data directory.
     /// </summary>
-    public static HandshakeRejection? CheckSuccession(PeerHello own, PeerHello other, Succession succession) =>
+    /// <param name="own">Our Hello on this connection.</param>
+    /// <param name="other">The Hello of the process that is connecting.</param>
+    /// <param name="remote">The address of that process, as seen on this connection.</param>
+    /// <param name="succession">The decision about that process.</param>
+    public static HandshakeRejection? CheckSuccession(
+        PeerHello own, PeerHello other, string remote, Succession succession) =>
         succession switch
         {
             Succession.Undecided => Reject(
                 RefusedBecause.EarlierProcess, $"{own} is still connected to an earlier process of {other}"),
             Succession.Twin => Reject(
                 RefusedBecause.Twin,
-                $"two processes have run as \"{other.Name}\" on copies of the same data directory. The one that "
-                + $"advertises \"{string.Join(',', other.PeerUrls)}\" stays rejected until it is restarted; stop it. "
-                + "To move the member there, stop both and copy the directory of the accepted one. To clone a "
-                + "cluster, restore a backup"),
+                $"two processes have run as \"{other.Name}\" on copies of the same data directory. \"{own.Name}\" "
+                + $"rejects the one with boot id {other.BootNonce:x16}, seen at {remote}, whose status then reports "
+                + "\"twin\". Stop that one if the other is ready. If neither is, restart the one that served clients "
+                + "last, and keep both directories. To clone a cluster, restore a backup"),
             _ => null,
         };
+
+    /// <summary>Creates the rejection with which a twin keeps out all peers but the one that rejected it.</summary>
+    public static HandshakeRejection RejectAsTwin(PeerHello own, NodeId rejectedBy) => Reject(
+        RefusedBecause.EarlierProcess,
+        $"the process that responds as \"{own.Name}\" was rejected as a twin by member {rejectedBy}");
 
     /// <summary>Creates the rejection for a member that has lost acknowledged state.</summary>
     public static HandshakeRejection RejectWentBack(PeerHello other) => Reject(

@@ -78,7 +78,7 @@ public sealed record PeerHello(
     /// <summary>A random number chosen at the sender's startup; 0 if not provided.</summary>
     public ulong BootNonce { get; init; }
 
-    /// <summary>The sender's uptime in ticks.</summary>
+    /// <summary>The sender's uptime in ticks. Earlier releases use it to choose between two processes.</summary>
     public ulong TicksRun { get; init; }
 
     /// <summary>For example, <c>"n1" (n8e9e of cluster 3f…, directory 77…)</c>.</summary>

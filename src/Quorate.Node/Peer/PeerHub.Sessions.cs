@@ -33,13 +33,19 @@ public sealed partial class PeerHub
             var link = Find(hello.Member);
             rejection = HandshakeValidator.Check(
                 own, hello, known ?? link?.FirstDirectoryId, _removed.Contains(hello.Member));
+            if (rejection is null && _twin is { } twin && !twin.CameFrom(hello))
+            {
+                // The caller may be another copy, or a peer that has never seen the other process.
+                rejection = HandshakeValidator.RejectAsTwin(own, twin.By);
+            }
+
             if (rejection is null && link is not null)
             {
                 // Another process of this member may still be connected: its predecessor, or a duplicate.
                 others = [.. link.WithOtherProcess(hello)];
                 var active = Array.Find(others, other => other.SilentTicks < _options.SuccessionTicks);
-                var succession = link.Arbiter.Check(hello, active, link.Info);
-                rejection = HandshakeValidator.CheckSuccession(own, hello, succession);
+                var succession = link.Arbiter.Check(hello, session.Url, active, link.Info);
+                rejection = HandshakeValidator.CheckSuccession(own, hello, session.Remote, succession);
             }
 
             if (rejection is null && link is null && _links.Length >= _options.PeersMax)
@@ -156,6 +162,7 @@ public sealed partial class PeerHub
         PeerSession? older;
         bool isNews;
         bool comparesTiming;
+        bool isReadmitted;
         lock (_gate)
         {
             if (!_sessions.Contains(session))
@@ -175,10 +182,22 @@ public sealed partial class PeerHub
             comparesTiming = !link.TimingWasCompared;
             link.TimingWasCompared = true;
             _rejections.Forget(hello.Member);
+            isReadmitted = !session.IsDialed && _twin is { } twin && twin.CameFrom(hello);
+            if (isReadmitted)
+            {
+                _twin = null;
+                _rejections.Forget(_options.Self);
+            }
+
             if (isNews)
             {
                 _linkEvents.AddUp(hello.Member, hello);
             }
+        }
+
+        if (isReadmitted)
+        {
+            _logger.TwinReadmitted(hello.Name);
         }
 
         older?.End("replaced by a newer connection");
@@ -267,12 +286,13 @@ public sealed partial class PeerHub
                 OnWentBack(session);
                 break;
 
-            // The peer may restart and forget this process, so it must stay away by itself. Only a peer that we have
-            // dialed is believed, because a caller may be a copy too.
-            // A twin is a second running process with the same member identity.
+            // A twin is a second running process with the same member identity. The peer may restart and forget this
+            // process, so it must stay away by itself until that peer dials it. Only a peer that we have dialed is
+            // believed, because a caller may be a copy too.
             case RefusedBecause.Twin when byPeer && session.IsDialed:
-                _twinConflict = new IdentityConflict("twin", rejection.Words);
-                Close();
+                var conflict = new IdentityConflict("twin", $"this process was rejected: {rejection.Words}");
+                _twin = new TwinRejection(session.Dialed, session.Url, conflict);
+                EndSessions("this process was rejected as a twin");
                 break;
             case RefusedBecause.Twin when isNews && !byPeer:
                 WarnConnectedTwin(session);
@@ -301,7 +321,7 @@ public sealed partial class PeerHub
 
         if (isNews)
         {
-            _logger.TwinSeen(seen.Remote, session.Hello!.Name);
+            _logger.TwinSeen(seen.Remote, $"{seen.BootNonce:x16}", session.Hello!.Name);
         }
     }
 

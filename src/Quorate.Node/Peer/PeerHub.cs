@@ -35,7 +35,9 @@ public sealed partial class PeerHub
     private bool _closed;
     private long _ticks;
     private ulong _twinReported;
-    private volatile IdentityConflict? _twinConflict;
+
+    // Set while this process is rejected as a twin. It then dials no peer, and accepts only the one that rejected it.
+    private volatile TwinRejection? _twin;
 
     /// <summary>Creates an instance, which accepts no connections until <see cref="Listen"/> is called.</summary>
     public PeerHub(
@@ -58,7 +60,7 @@ public sealed partial class PeerHub
     public PeerMetrics Metrics { get; }
 
     /// <inheritdoc cref="IdentityConflict"/>
-    internal IdentityConflict? Conflict => _twinConflict ?? _options.WipedNodeGuard?.Conflict;
+    internal IdentityConflict? Conflict => _twin?.Conflict ?? _options.WipedNodeGuard?.Conflict;
 
     private IPeerSink Sink => _sink ?? throw new InvariantViolationException("a hub that is linked listens");
 
@@ -290,17 +292,12 @@ public sealed partial class PeerHub
     /// <summary>Closes every connection, and stops dialing and accepting.</summary>
     public void Close()
     {
-        PeerSession[] sessions;
         lock (_gate)
         {
             _closed = true;
-            sessions = [.. _sessions];
         }
 
-        foreach (var session in sessions)
-        {
-            session.End("this member is stopping");
-        }
+        EndSessions("this member is stopping");
     }
 
     // If too many handshakes are pending, the oldest is evicted, so that stalled connections cannot lock a member out.
@@ -333,7 +330,9 @@ public sealed partial class PeerHub
     /// Closes every peer connection after this node's state has changed. Peers learn the new state from the handshake
     /// when they reconnect.
     /// </summary>
-    internal void MeetAgain()
+    internal void MeetAgain() => EndSessions("this member's state changed; reconnecting");
+
+    private void EndSessions(string why)
     {
         PeerSession[] sessions;
         lock (_gate)
@@ -343,7 +342,7 @@ public sealed partial class PeerHub
 
         foreach (var session in sessions)
         {
-            session.End("this member's state changed; reconnecting");
+            session.End(why);
         }
     }
 
@@ -424,7 +423,7 @@ public sealed partial class PeerHub
             }
 
             // A peer needs only one outgoing connection, and none if it is not in the configuration (Info).
-            if (_closed || link.Dialed is not null || link.Info is null)
+            if (_closed || _twin is not null || link.Dialed is not null || link.Info is null)
             {
                 return null;
             }
@@ -554,5 +553,11 @@ public sealed partial class PeerHub
         Array.Sort(links, static (left, right) => left.Id.CompareTo(right.Id));
         Volatile.Write(ref _links, links);
         return link;
+    }
+
+    private sealed record TwinRejection(NodeId By, string DialedUrl, IdentityConflict Conflict)
+    {
+        // A copy of the rejecting peer has its member id, but advertises another URL.
+        public bool CameFrom(PeerHello peer) => peer.Member == By && peer.PeerUrls.Contains(DialedUrl);
     }
 }

@@ -45,9 +45,10 @@ internal static partial class PeerLog
 
     [LoggerMessage(
         1211, LogLevel.Warning,
-        "Peer \"{Peer}\" reports that another process, at {Remote}, is running as this member on a copy of its data "
-        + "directory. That process is rejected; stop it.")]
-    public static partial void TwinSeen(this ILogger logger, string remote, string peer);
+        "Peer \"{Peer}\" accepts this process, but has rejected another process, at {Remote} with boot id {BootId}, "
+        + "that runs as this member on a copy of its data directory. If this process is ready, stop the other one, "
+        + "whose status reports \"twin\".")]
+    public static partial void TwinSeen(this ILogger logger, string remote, string bootId, string peer);
 
     [LoggerMessage(
         1212, LogLevel.Warning,
@@ -63,4 +64,9 @@ internal static partial class PeerLog
 
     [LoggerMessage(1215, LogLevel.Warning, "Rejecting client requests: {Why}.")]
     public static partial void ForeignCallsBegan(this ILogger logger, string why);
+
+    [LoggerMessage(
+        1216, LogLevel.Information,
+        "Peer \"{Peer}\" no longer rejects this process as a twin. Rejoining the cluster.")]
+    public static partial void TwinReadmitted(this ILogger logger, string peer);
 }

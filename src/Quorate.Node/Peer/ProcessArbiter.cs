@@ -9,7 +9,7 @@ internal enum Succession
     /// <summary>Another process is connected, and it is not known yet whether that one is still running.</summary>
     Undecided,
 
-    /// <summary>It has run at the same time as the member's real process.</summary>
+    /// <summary>It has run at the same time as the process that was accepted.</summary>
     Twin,
 }
 
@@ -25,14 +25,18 @@ internal sealed class ProcessArbiter
 
     /// <summary>Decides about a process. If that is undecided, the caller must challenge the connected one.</summary>
     /// <param name="hello">The connecting process's Hello.</param>
+    /// <param name="dialedUrl">The URL at which we reached that process; empty if it dialed us.</param>
     /// <param name="connected">A session on which another process of that member has recently sent data.</param>
     /// <param name="member">The member's entry in the configuration.</param>
-    public Succession Check(PeerHello hello, PeerSession? connected, MemberInfo? member)
+    public Succession Check(PeerHello hello, string dialedUrl, PeerSession? connected, MemberInfo? member)
     {
         // A rival is a process that called while another was connected. It overlaps if the connected one has since
         // answered a challenge, so both were running. Only the preferred one of the two may stay.
         var rival = _rivals.Find(known => known.BootNonce == hello.BootNonce);
-        if (rival is { Overlaps: true, IsPreferred: false })
+
+        // The process that we chose may have been the stale one. Once it is gone, the member's address decides.
+        var isReadmitted = connected is null && IsRecorded(dialedUrl);
+        if (rival is { Overlaps: true, IsPreferred: false } && !isReadmitted)
         {
             return Succession.Twin;
         }
@@ -45,16 +49,15 @@ internal sealed class ProcessArbiter
 
         if (rival is null)
         {
-            // Prefer the process at the member's recorded address, and then the one that has run longer.
-            var connectedRank = RankOf(connected.Hello!, connected.UpTicks);
-            _rivals.Add(new Rival(hello.BootNonce, IsPreferred: RankOf(hello, 0).CompareTo(connectedRank) > 0));
+            // The connected process may have acknowledged writes, so it yields only if it is at the wrong address.
+            var isPreferred = hello.PeerUrls.Any(IsRecorded) && !connected.Hello!.PeerUrls.Any(IsRecorded);
+            _rivals.Add(new Rival(hello.BootNonce, isPreferred));
             _rivals.RemoveRange(0, Math.Max(0, _rivals.Count - RivalsMax));
         }
 
         return Succession.Undecided;
 
-        (bool HasRecordedUrl, ulong Uptime) RankOf(PeerHello process, int ticksSince) =>
-            (member?.PeerUrls.Any(process.PeerUrls.Contains) == true, process.TicksRun + (ulong)ticksSince);
+        bool IsRecorded(string url) => member is not null && member.PeerUrls.Contains(url);
     }
 
     /// <summary>

@@ -51,7 +51,7 @@ public enum RefusedBecause : byte
     /// <summary>Another process runs as this member, on a copy of its data directory.</summary>
     Twin = 16,
 
-    /// <summary>The rejecting node is still connected to an earlier process of the same member; retry.</summary>
+    /// <summary>It is not settled yet which of two processes runs as a member; retry.</summary>
     EarlierProcess = 17,
 
     /// <summary>The dialed port requires TLS, and the dialer sent plaintext.</summary>

@@ -80,20 +80,80 @@ public sealed class PeerHubSuccessionTests
     }
 
     [Fact]
-    public void Older_process_displaces_a_newer_one_with_the_same_member_id_that_connected_first()
+    public void Resumed_process_does_not_displace_the_connected_one_although_it_has_run_longer()
     {
         var one = new HubMember(_network, 1);
-        var older = Process(boot: 10, one, dials: false);
-        _network.Tick(300, one, older);
-        var younger = Process(boot: 11, one, "http://copy:2380");
-        _network.Tick(300, one, older, younger);
-        Assert.Equal(["n1 up"], younger.News);
+        var resumed = Process(boot: 10, one, "http://old:2380", dials: false);
+        _network.Tick(300, one, resumed);
+        var moved = Process(boot: 11, one);
+        one.Link.SetPeers([moved.Info]);
+        _network.Tick(300, one, moved);
 
-        older.Link.SetPeers([one.Info]);
-        _network.Tick(2000, one, older, younger);
+        resumed.Link.SetPeers([one.Info]);
+        _network.Tick(2000, one, resumed, moved);
 
-        Assert.Equal(["n1 up"], older.News);
-        Assert.Equal(["n1 up", "n1 down"], younger.News);
+        Assert.Equal(["n1 up"], moved.News);
+        Assert.Null(moved.Hub.Conflict);
+        Assert.Empty(resumed.News);
+
+        // Both advertise the same URL, so the messages must identify the rejected process in other ways.
+        string[] messages =
+            [resumed.Hub.Conflict!.Message, one.Lines.Single(IsAboutTwins), moved.Lines.Single(IsAboutTwins)];
+        Assert.All(messages, static message =>
+        {
+            Assert.Contains("boot id 000000000000000a", message);
+            Assert.Contains("at http://old:2380", message);
+            Assert.DoesNotContain(HubMember.UrlOf(2), message);
+        });
+    }
+
+    [Fact]
+    public void Rejected_process_at_the_recorded_address_returns_once_the_other_one_is_gone()
+    {
+        var (one, resumed, moved) = RejectProcessAtRecordedAddress();
+        _network.Tick(1000, one, resumed, moved);
+        Assert.Empty(moved.News);
+
+        resumed.Hub.Close();
+        _network.Tick(300, one, moved);
+
+        Assert.Null(moved.Hub.Conflict);
+        Assert.Equal(["n1 up"], moved.News);
+        Assert.Single(moved.Lines, static line => line.StartsWith("1216 ", StringComparison.Ordinal));
+    }
+
+    [Theory]
+    [InlineData(3UL)]
+    [InlineData(1UL)]
+    public void Rejected_process_accepts_neither_another_peer_nor_a_copy_of_the_one_that_rejected_it(ulong callerId)
+    {
+        var (_, _, moved) = RejectProcessAtRecordedAddress();
+        var caller = new HubMember(_network, callerId, options => With(options, boot: 12, "http://x:1"), "http://x:1");
+
+        caller.Link.SetPeers([moved.Info]);
+        _network.Tick(300, caller, moved);
+
+        Assert.Empty(moved.News);
+        Assert.NotNull(moved.Hub.Conflict);
+        Assert.Null(caller.Hub.Conflict);
+    }
+
+    [Fact]
+    public void Rejected_process_does_not_return_through_an_address_that_is_not_recorded()
+    {
+        var one = new HubMember(_network, 1);
+        var original = Process(boot: 10, one);
+        one.Link.SetPeers([original.Info]);
+        _network.Tick(300, one, original);
+        var copy = Process(boot: 11, one, "http://copy:2380");
+        _network.Tick(300, one, original, copy);
+
+        original.Hub.Close();
+        _network.Run();
+        one.Hub.Hint(copy.Info.Id, [copy.Url]);
+        _network.Tick(1000, one, copy);
+
+        Assert.Empty(copy.News);
     }
 
     // A peer that has just reconnected may already be the leader. If it exits, the other members must notice at once to
@@ -124,20 +184,33 @@ public sealed class PeerHubSuccessionTests
         line.Contains("copies of the same data directory", StringComparison.Ordinal)
         || line.Contains("on a copy of its data directory", StringComparison.Ordinal);
 
+    private static PeerHubOptions With(PeerHubOptions options, ulong boot, string advertisedUrl) => new()
+    {
+        Self = options.Self,
+        Name = options.Name,
+        ClusterId = options.ClusterId,
+        DirectoryId = options.DirectoryId,
+        AdvertisedPeerUrls = [advertisedUrl],
+        BootNonce = boot,
+    };
+
+    // The stale process connects first, so the peer rejects the one that has taken over the member's address.
+    private (HubMember One, HubMember Resumed, HubMember Moved) RejectProcessAtRecordedAddress()
+    {
+        var one = new HubMember(_network, 1);
+        var resumed = Process(boot: 10, one, "http://old:2380");
+        _network.Tick(300, one, resumed);
+        var moved = Process(boot: 11, one);
+        one.Link.SetPeers([moved.Info]);
+        _network.Tick(300, one, resumed, moved);
+        Assert.Equal("twin", moved.Hub.Conflict?.Reason);
+        return (one, resumed, moved);
+    }
+
+    // Every process advertises the URL of n2, wherever it listens.
     private HubMember Process(ulong boot, HubMember peer, string? url = null, bool dials = true)
     {
-        var process = new HubMember(
-            _network, 2,
-            options => new PeerHubOptions
-            {
-                Self = options.Self,
-                Name = options.Name,
-                ClusterId = options.ClusterId,
-                DirectoryId = options.DirectoryId,
-                AdvertisedPeerUrls = options.AdvertisedPeerUrls,
-                BootNonce = boot,
-            },
-            url);
+        var process = new HubMember(_network, 2, options => With(options, boot, HubMember.UrlOf(2)), url);
         if (dials)
         {
             process.Link.SetPeers([peer.Info]);

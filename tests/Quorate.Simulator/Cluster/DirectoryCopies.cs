@@ -1,6 +1,5 @@
 using Microsoft.Extensions.Logging.Abstractions;
 using Quorate.Node;
-using Quorate.Storage;
 
 namespace Quorate.Simulator;
 
@@ -34,14 +33,6 @@ internal sealed class DirectoryCopies(SimCluster cluster, SimRandom random) : ID
         {
             cluster.Table.Count(FaultKind.DirectoryCopied);
             _copies.Add(new Copy(cluster, node, random.Fork($"copy {_copies.Count}")));
-        }
-    }
-
-    // A copy never gets an entry or a vote to store.
-    private sealed class UnusedDisk : ILogDisk
-    {
-        public void Submit(DiskWrite write)
-        {
         }
     }
 

@@ -1,6 +1,5 @@
 using Microsoft.Extensions.Logging.Abstractions;
 using Quorate.Node;
-using Quorate.Storage;
 
 namespace Quorate.Simulator;
 
@@ -95,7 +94,7 @@ internal sealed class ResumedMachines(SimCluster cluster, SimRandom random) : ID
 
     // It has lost its address, so it only dials. It exchanges handshakes and keep-alives but no Raft messages, because
     // the votes of a rollback that goes undetected are outside the guarantee.
-    private sealed class StaleProcess : IPeerTransport, ILogDisk, IDisposable
+    private sealed class StaleProcess : IPeerTransport, IDisposable
     {
         // Enough to have run longer than the process that replaces it.
         private const int TicksBeforeFreeze = 2000;
@@ -113,7 +112,7 @@ internal sealed class ResumedMachines(SimCluster cluster, SimRandom random) : ID
             _member = Member.Start(cluster.OptionsOf(node.Number), new MemberSeams
             {
                 Files = new SimFileSystem(node.Disk.Copy(), _process, new DiskFaults(random, new FaultTable())),
-                LogDisk = _ => this,
+                LogDisk = _ => new UnusedDisk(),
                 Transport = this,
                 Random = random,
                 Loggers = NullLoggerFactory.Instance,
@@ -134,10 +133,6 @@ internal sealed class ResumedMachines(SimCluster cluster, SimRandom random) : ID
         {
             Dispose();
             _cluster.Network.ProcessEnded(_process, isTold);
-        }
-
-        public void Submit(DiskWrite write)
-        {
         }
 
         public void Listen(Func<IPeerConnection, IPeerConnectionHandler?> accept)
