@@ -53,14 +53,14 @@ internal sealed class WalSalvage
         // LastHeld is the last entry that the member may have held before an earlier loss of its log. _savedFrame is
         // durable according to WalPosition. AtStartup is null if normal recovery failed or found no frames.
         var isEndMissing = frames.Count == 0 || source.LastHeld > Last || _isOutdated
-            || frames[^1].Header.Number < _savedFrame;
+            || frames[^1].Header.Number < _savedFrame || !CheckNextSegment(frames[^1].Header);
         IsEndUnknown = isEndMissing || (AtStartup is null && MayHaveLostFramesAfter(frames[^1], slot?.Number));
     }
 
     /// <summary>The log that startup would recover; null if startup would reject the WAL.</summary>
     public WalRecovered? AtStartup { get; private set; }
 
-    /// <summary>Describes the stale files that startup would skip.</summary>
+    /// <summary>Describes the stale files that startup would skip, and an end that cannot be verified.</summary>
     public List<string> Notes { get; } = [];
 
     /// <summary>The entries in ascending order. Indexes that are left out have been trimmed or lost.</summary>
@@ -71,6 +71,9 @@ internal sealed class WalSalvage
 
     /// <summary>Whether entries after <see cref="Last"/> may have been lost.</summary>
     public bool IsEndUnknown { get; }
+
+    /// <summary>Whether no file follows the last frame. Nothing shows a loss then, and nothing rules one out.</summary>
+    public bool IsEndUnverified { get; private set; }
 
     /// <summary>Whether the log ends in an incomplete write, which is ignored as it is at startup.</summary>
     public bool HasTornTail { get; private set; }
@@ -264,20 +267,44 @@ internal sealed class WalSalvage
 
     private long? TruncatedAt(SalvagedFrame frame) => _segments.Find(one => one.Id == frame.Header.Segment).TruncatedAt;
 
+    // Only the next segment can prove that no frame followed `last`. Returns false if a later one shows that the next
+    // has existed. Startup accepts that, because earlier releases left such gaps when they deleted unused segments.
+    private bool CheckNextSegment(in FrameHeader last)
+    {
+        var nextId = last.Segment + 1;
+        var path = Path.Join(_source.WalPath, WalSegment.NameOf(nextId));
+        var following = _segments.Find(one => one.Id >= nextId).Id;
+        if (following > nextId)
+        {
+            Files.Report(path, 0, "the file is missing, although later WAL files exist");
+            return false;
+        }
+
+        // A segment gets frames only after it has been renamed. A log with a single frame has never been in use.
+        var isBeingPrepared = Files.List(_source.WalPath).Contains(Path.GetFileName(path) + AtomicFile.TempExtension);
+        IsEndUnverified = following != nextId && !isBeingPrepared && last.Number > 1;
+        if (IsEndUnverified)
+        {
+            Notes.Add(
+                $"the end of the WAL cannot be verified, because {path} does not exist. That is normal on a full disk "
+                + "or just after a new file was begun; but if WAL files were deleted, their entries are lost");
+        }
+
+        return true;
+    }
+
     // Whether frames after `last` may have been lost: the bytes where the next frame belongs are missing or unreadable.
     // `durable` is the frame number that the WAL separately recorded as synced.
     // - If it is above the number of `last`, the caller handles the loss up to that frame, which explains unreadable
-    //   bytes after `last`. A truncated or missing segment may have held even later frames.
-    // - If it is equal or below, it does not show where the log ended, because only seals and changes of term or vote
-    //   are recorded. A missing segment id does not show a loss: a full disk makes the WAL delete prepared segments.
-    // - If it is null, the slots file is unreadable, so nothing rules out a loss.
+    //   bytes after `last`. A truncated segment may have held even later frames.
+    // - Otherwise it does not show where the log ended, because only seals and changes of term or vote are recorded.
     private bool MayHaveLostFramesAfter(SalvagedFrame last, ulong? durable)
     {
         var id = last.Header.Segment;
         var number = last.Header.Number;
         var next = last.Header.Offset + FrameHeader.SizeOf(parts: 1, last.Header.RecordBytes, FrameHeader.BlockMax);
 
-        // Without a later segment, this is (0, null), which counts as neither truncated nor missing.
+        // Without a later segment, this is (0, null), which does not count as truncated.
         var following = _segments.Find(one => one.Id > id);
         var isNextHeaderCutOff = TruncatedAt(last) < next + last.Header.Bytes;
         if (isNextHeaderCutOff)
@@ -298,12 +325,6 @@ internal sealed class WalSalvage
         }
 
         var followingPath = Path.Join(_source.WalPath, WalSegment.NameOf(following.Id));
-        if (!isLossHandled && Files.IsUnreadable(followingPath, 0, FrameHeader.BlockMax + last.Header.Bytes))
-        {
-            return true;
-        }
-
-        var isSegmentMissing = following.Id > id + 1;
-        return isSegmentMissing && (durable is null || durable > number);
+        return !isLossHandled && Files.IsUnreadable(followingPath, 0, FrameHeader.BlockMax + last.Header.Bytes);
     }
 }

@@ -3,7 +3,7 @@ namespace Quorate.Storage;
 /// <summary>
 /// Preallocates WAL segments, and removes those that were trimmed from the log. It works in bounded steps, on one
 /// thread at a time. The WAL writer takes preallocated segments in id order, because recovery expects the log to
-/// continue in the next existing segment.
+/// continue in the next existing segment. The ids have no gaps, so salvage can tell that a file is missing.
 /// </summary>
 internal sealed class SegmentMaker : IDisposable
 {
@@ -19,7 +19,7 @@ internal sealed class SegmentMaker : IDisposable
     private readonly FactList _facts;
 
     private readonly Lock _gate = new();
-    private readonly Queue<WalSegment> _prepared;
+    private readonly List<WalSegment> _prepared;
     private int _waitingBytes;
     private bool _isDeletingUnfit;
     private volatile DiskFullException? _rejected;
@@ -41,7 +41,7 @@ internal sealed class SegmentMaker : IDisposable
         _identity = identity;
         _segments = segments;
         _facts = facts;
-        _prepared = new Queue<WalSegment>(prepared);
+        _prepared = [.. prepared];
         _nextId = nextId;
     }
 
@@ -109,12 +109,13 @@ internal sealed class SegmentMaker : IDisposable
     {
         lock (_gate)
         {
-            if (!_isDeletingUnfit && _prepared.TryPeek(out var next) && CanHold(next, frameBytes))
+            if (!_isDeletingUnfit && _prepared is [var next, ..] && CanHold(next, frameBytes))
             {
                 // Checkpoints hard-link WAL files only to reuse the values in them, and this one has none yet.
                 _waitingBytes = 0;
                 next.MayBeLinked = false;
-                return _prepared.Dequeue();
+                _prepared.RemoveAt(0);
+                return next;
             }
 
             _waitingBytes = Math.Max(_waitingBytes, frameBytes);
@@ -151,10 +152,8 @@ internal sealed class SegmentMaker : IDisposable
         _preparing?.Dispose();
         lock (_gate)
         {
-            while (_prepared.TryDequeue(out var segment))
-            {
-                segment.Dispose();
-            }
+            _prepared.ForEach(static segment => segment.Dispose());
+            _prepared.Clear();
         }
     }
 
@@ -217,7 +216,7 @@ internal sealed class SegmentMaker : IDisposable
 
     /// <summary>
     /// Returns the length of the segment to create now, or 0 for none. If the next prepared segment is too small or no
-    /// longer wanted, it is returned in <paramref name="unfit"/> for the caller to delete first.
+    /// longer wanted, the last one is returned in <paramref name="unfit"/> for the caller to delete first.
     /// </summary>
     private int NeededBytes(out WalSegment? unfit)
     {
@@ -225,14 +224,14 @@ internal sealed class SegmentMaker : IDisposable
         lock (_gate)
         {
             var ahead = CountWantedAhead();
-            var isNextUnfit = _prepared.TryPeek(out var next)
+            var isNextUnfit = _prepared is [var next, ..]
                 && (!CanHold(next, _waitingBytes) || (DeletesPrepared && _prepared.Count > ahead));
             if (isNextUnfit)
             {
-                // The caller will delete this WAL segment. The writer must never skip a segment that still exists, so
-                // block it from taking the next one until the deletion is durable.
+                // Delete from the end, so that a crash leaves no gap in the ids. The writer waits meanwhile.
                 _isDeletingUnfit = true;
-                unfit = _prepared.Dequeue();
+                unfit = _prepared[^1];
+                _prepared.Remove(unfit);
                 return 0;
             }
 
@@ -404,7 +403,7 @@ internal sealed class SegmentMaker : IDisposable
         _nextId++;
         lock (_gate)
         {
-            _prepared.Enqueue(segment);
+            _prepared.Add(segment);
         }
 
         if (NoSpace)
@@ -437,6 +436,13 @@ internal sealed class SegmentMaker : IDisposable
         }
 
         _files.SyncDirectory(_directory);
+        if (_isDeletingUnfit)
+        {
+            // The segment never had a durable frame, so the next one can take its id. That changes TempPath.
+            DeleteTemp();
+            _nextId = segment.Id;
+        }
+
         _deleting = null;
         lock (_gate)
         {

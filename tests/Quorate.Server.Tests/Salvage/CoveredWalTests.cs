@@ -118,14 +118,40 @@ public sealed class CoveredWalTests
         Assert.DoesNotContain(stale, files.FileExists);
     }
 
-    [Fact]
-    public void Prepared_file_that_was_deleted_on_a_full_disk_is_not_a_loss()
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Prepared_file_that_was_deleted_on_a_full_disk_is_not_a_loss(bool isStillFull)
     {
-        _disk.Replace(WalFiles[^2], content: null);
+        var prepared = WalFiles[^2];
+        using (var directory = DataDirectory.Open(_files, Root))
+        using (var wal = directory.OpenLog(new() { SegmentBytes = 32 << 10 }))
+        {
+            PumpWithLimit(wal, growthBytesMax: 0);
+            Assert.False(_files.FileExists(prepared));
+            PumpWithLimit(wal, isStillFull ? 0 : null);
+        }
 
         var report = _disk.Salvage().Report;
 
         Assert.Equal((Keys, Keys, true), (Recover(_disk), report.Keys, report.Intact));
+        Assert.Equal(isStillFull, report.IsEndUnverified);
+    }
+
+    [Fact]
+    public void Startup_accepts_the_gap_that_earlier_releases_left_on_a_full_disk()
+    {
+        _disk.Replace(WalFiles[^2], content: null);
+
+        Assert.Equal((Keys, Keys), (Recover(_disk), _disk.Salvage(keepsUncertain: true).Report.Keys));
+    }
+
+    private static void PumpWithLimit(Wal wal, long? growthBytesMax)
+    {
+        wal.Limit(growthBytesMax, shedsPrepared: true);
+        while (wal.PumpBackground())
+        {
+        }
     }
 
     private static long Recover(DamagedDisk disk)

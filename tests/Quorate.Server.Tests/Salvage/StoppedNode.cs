@@ -151,7 +151,13 @@ internal sealed class StoppedNode : IApplySink
         }
 
         Pump();
-        Assert.True(_wal.TryFrame([batch], out var write));
+        if (!_wal.TryFrame([batch], out var write))
+        {
+            // The frame needs a larger file than the prepared ones.
+            Pump();
+            Assert.True(_wal.TryFrame([batch], out write));
+        }
+
         return WriteFrame(write!);
     }
 

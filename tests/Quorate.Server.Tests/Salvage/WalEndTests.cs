@@ -1,3 +1,4 @@
+using Quorate.Node;
 using Quorate.Storage;
 using static Quorate.Server.Tests.Salvage.DamagedDisk;
 using static Quorate.Server.Tests.Salvage.StoppedNode;
@@ -17,7 +18,7 @@ public sealed class WalEndTests
             var cases = new TheoryData<string, string, bool>();
             foreach (var lastFrame in (string[])["seal", "vote", "write"])
             {
-                foreach (var fault in (string[])["empty", "cut after its header", "zeros", "read error"])
+                foreach (var fault in (string[])["empty", "cut after its header", "zeros", "read error", "deleted"])
                 {
                     cases.Add(lastFrame, fault, false);
                     cases.Add(lastFrame, fault, true);
@@ -44,6 +45,7 @@ public sealed class WalEndTests
             "empty" => [],
             "cut after its header" => bytes[..SegmentHeader.Bytes],
             "zeros" => new byte[bytes.Length],
+            "deleted" => null,
             _ => bytes,
         });
         var (report, history) = disk.Salvage();
@@ -51,6 +53,65 @@ public sealed class WalEndTests
         Assert.EndsWith("may be lost", Assert.Single(report.Gaps).Split(':')[0], StringComparison.Ordinal);
         Assert.Equal("owner", Text(Assert.Single(report.Uncertain).Key));
         Assert.Empty(Current(history));
+    }
+
+    [Theory]
+    [InlineData("seal")]
+    [InlineData("vote")]
+    [InlineData("write")]
+    public void End_is_unverified_if_all_later_files_are_deleted(string lastFrame)
+    {
+        var disk = Write(lastFrame, hasCheckpoint: false);
+        var last = FileWith(disk, "old owner");
+        Assert.False(disk.Salvage().Report.IsEndUnverified);
+
+        disk.Paths.Where(path => Path.GetExtension(path) == ".wal" && string.CompareOrdinal(path, last) > 0).ToList()
+            .ForEach(path => disk.Replace(path, null));
+        var report = disk.Salvage().Report;
+
+        Assert.True(report.IsEndUnverified);
+        Assert.Contains("cannot be verified", Assert.Single(report.Notes), StringComparison.Ordinal);
+    }
+
+    // A value that fits in no prepared file makes the WAL delete those, and create a larger one.
+    [Theory]
+    [InlineData(LargeValueBytes)]
+    [InlineData(10 * LargeValueBytes)]
+    public void Crash_at_any_step_of_a_rotation_is_not_reported_as_a_loss(int valueBytes)
+    {
+        var files = new MemoryFileSystem();
+        var reports = new List<SalvageReport>();
+        var isRotating = false;
+        var node = new StoppedNode(new FaultyDisk(files, SalvageBeforeChange), Root).Write(Put("owner", "old")).Seal();
+
+        isRotating = true;
+        node.Write(Put("owner", "new".PadRight(valueBytes))).Stop();
+
+        Assert.NotEmpty(reports);
+        Assert.All(reports, static report => Assert.True(report is { Intact: true, Keys: 1, Uncertain: [] }));
+
+        void SalvageBeforeChange(DiskCall call)
+        {
+            if (isRotating && call.Modifies)
+            {
+                reports.Add(CopyOf(files).Salvage().Report);
+            }
+        }
+    }
+
+    // The copy is not locked by the running node.
+    private static DamagedDisk CopyOf(MemoryFileSystem files)
+    {
+        var original = new DamagedDisk(files);
+        var copy = new MemoryFileSystem();
+        foreach (var path in original.Paths)
+        {
+            copy.CreateDirectory(Path.GetDirectoryName(path)!);
+            using var file = copy.Create(path);
+            file.Write(0, original.Read(path));
+        }
+
+        return new DamagedDisk(copy);
     }
 
     private static string FileWith(DamagedDisk disk, string text) => disk.Paths.Single(

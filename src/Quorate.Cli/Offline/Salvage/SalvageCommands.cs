@@ -102,10 +102,13 @@ internal sealed class SalvageCommands(CliContext context)
     private static string Summarize(SalvageReport report)
     {
         var current = report.Lost.Count(static lost => lost.SupersededAt is null);
-        return report.Lost.Count + report.Gaps.Count + report.Uncertain.Count == 0
-            ? "nothing is lost"
-            : $"damaged values: {current} current, {report.Lost.Count - current} old; gaps in the history: "
-                + $"{report.Gaps.Count}; uncertain keys: {report.Uncertain.Count}";
+        if (report.Lost.Count + report.Gaps.Count + report.Uncertain.Count == 0)
+        {
+            return report.IsEndUnverified ? "no loss was found, but the WAL's end is unverified" : "nothing is lost";
+        }
+
+        return $"damaged values: {current} current, {report.Lost.Count - current} old; gaps in the history: "
+            + $"{report.Gaps.Count}; uncertain keys: {report.Uncertain.Count}";
     }
 
     private static CommandException NothingSaved(SalvageReport report, long uncertain) => new(

@@ -53,6 +53,9 @@ internal sealed class DirectorySalvage
     /// <inheritdoc cref="WalSalvage.Notes"/>
     public IReadOnlyList<string> Notes => _log.Notes;
 
+    /// <inheritdoc cref="WalSalvage.IsEndUnverified"/>
+    public bool IsEndUnverified => _log.IsEndUnverified;
+
     /// <inheritdoc cref="WalSalvage.HasTornTail"/>
     public bool HasTornTail => _log.HasTornTail;
 

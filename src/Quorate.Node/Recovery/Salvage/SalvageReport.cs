@@ -15,4 +15,7 @@ internal sealed record SalvageReport(
     IReadOnlyList<string> Notes)
 {
     public bool Intact => Damage.Count + Gaps.Count == 0;
+
+    /// <summary>Whether the WAL's end could not be verified. In JSON, one of the notes reports that.</summary>
+    internal bool IsEndUnverified { get; init; }
 }

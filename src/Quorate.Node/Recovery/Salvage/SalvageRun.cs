@@ -10,6 +10,7 @@ internal sealed class SalvageRun : IDisposable
     private readonly List<string> _notes = [];
     private readonly IDisposable? _lock;
     private readonly SalvageSource _source;
+    private readonly bool _isEndUnverified;
 
     public SalvageRun(IFileSystem files, string path, int? generation)
     {
@@ -18,6 +19,7 @@ internal sealed class SalvageRun : IDisposable
         {
             _source = SalvageSource.Open(files, path, generation);
             var salvage = new DirectorySalvage(_source);
+            _isEndUnverified = salvage.IsEndUnverified;
             State = salvage.Load();
             _notes.AddRange(salvage.Notes);
             if (salvage.HasTornTail)
@@ -42,7 +44,10 @@ internal sealed class SalvageRun : IDisposable
 
     public SalvageReport Report(string? backup, bool keepsUncertain) => new(
         _source.Directory, backup, State.Machine.CurrentRevision.Value, State.CountKeys(keepsUncertain),
-        _source.Files.Findings, State.Losses.Lost, State.Losses.Gaps, State.Losses.Uncertain, _notes);
+        _source.Files.Findings, State.Losses.Lost, State.Losses.Gaps, State.Losses.Uncertain, _notes)
+    {
+        IsEndUnverified = _isEndUnverified,
+    };
 
     public void Dispose()
     {
