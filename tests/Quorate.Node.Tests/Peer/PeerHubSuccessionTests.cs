@@ -108,6 +108,24 @@ public sealed class PeerHubSuccessionTests
     }
 
     [Fact]
+    public void Process_that_advertises_the_recorded_URL_displaces_a_copy_that_connected_first()
+    {
+        const string copyUrl = "http://copy:2380";
+        var one = new HubMember(_network, 1);
+        one.Link.SetPeers([new MemberInfo(new NodeId(2), "n2", [HubMember.UrlOf(2)])]);
+        var copy = new HubMember(_network, 2, options => With(options, boot: 10, copyUrl), copyUrl);
+        copy.Link.SetPeers([one.Info]);
+        _network.Tick(300, one, copy);
+
+        var original = Process(boot: 11, one);
+        _network.Tick(1000, one, copy, original);
+
+        Assert.Equal(["n1 up", "n1 down"], copy.News);
+        Assert.Equal(["n1 up"], original.News);
+        Assert.Null(original.Hub.Conflict);
+    }
+
+    [Fact]
     public void Rejected_process_at_the_recorded_address_returns_once_the_other_one_is_gone()
     {
         var (one, resumed, moved) = RejectProcessAtRecordedAddress();
