@@ -20,6 +20,9 @@ internal sealed class BackupKeyOption : Option<string>
 
     public static BackupKeyOption ForWriting() => new("Encrypt with this key; a file's name must end in .gpg.");
 
+    /// <summary>Whether the environment names a key, so that a suggested file name must end in <c>.gpg</c>.</summary>
+    public static bool HasVariable(CliContext context) => ReadVariable(context).Length > 0;
+
     /// <summary>Rejects a file name that would misstate whether the backup is encrypted.</summary>
     /// <exception cref="CommandException">Only one of the key and the suffix is given.</exception>
     public static void CheckName(string name, IBackupCipher? cipher)
@@ -49,9 +52,12 @@ internal sealed class BackupKeyOption : Option<string>
                 : BackupKeyFile.Load(Name, HomePath.Expand(path, context.Environment));
         }
 
-        // As `quorate serve` does, remove the quotes that `docker run --env-file` leaves in a value.
-        return context.Environment(BackupKeyFile.Variable)?.Trim().Trim('"', '\'') is { Length: > 0 } named
+        return ReadVariable(context) is { Length: > 0 } named
             ? BackupKeyFile.Load(BackupKeyFile.Variable, HomePath.Expand(named, context.Environment))
             : null;
     }
+
+    // As `quorate serve` does, this removes the quotes that `docker run --env-file` leaves in a value.
+    private static string ReadVariable(CliContext context) =>
+        context.Environment(BackupKeyFile.Variable)?.Trim().Trim('"', '\'') ?? "";
 }

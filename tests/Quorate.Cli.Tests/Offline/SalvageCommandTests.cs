@@ -1,5 +1,6 @@
 using System.Text;
 using System.Text.Json;
+using Quorate.Cli.Tests.Backups;
 using Quorate.Cli.Tests.Fakes;
 using Quorate.Mvcc;
 using Quorate.Node;
@@ -69,6 +70,21 @@ public sealed class SalvageCommandTests : IDisposable
         Assert.Equal(("", 0), (run.Error, run.ExitCode));
         Assert.Contains($"{segment} is damaged", run.Out, StringComparison.Ordinal);
         Assert.Equal(("grüße=current other=1", compactRevision), await LoadAsync(Data));
+    }
+
+    [Fact]
+    public async Task Salvaged_backup_is_encrypted_if_a_key_is_given()
+    {
+        string[] key = ["--backup-key-file", TestKey.Current.WriteTo(_made.PathOf(""))];
+
+        var misnamed = await TestRun.OfAsync(["db", "salvage", Data, Backup, .. key]);
+        var salvaged = await TestRun.OfAsync(["db", "salvage", Data, $"{Backup}.gpg", .. key]);
+        await TestRun.OfAsync(["snapshot", "restore", $"{Backup}.gpg", "--data-dir", _made.PathOf("new"), .. key]);
+
+        Assert.Equal((2, false), (misnamed.ExitCode, File.Exists(Backup)));
+        Assert.Matches("snapshot restore .* --backup-key-file", salvaged.Out);
+        Assert.Equal(-1, File.ReadAllBytes($"{Backup}.gpg").AsSpan().IndexOf("current"u8));
+        Assert.Equal(("grüße=current other=1", -1), await LoadAsync(_made.PathOf("new")));
     }
 
     [Fact]

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Quorate.Cli.Encryption;
 using Quorate.Cli.Errors;
 using Quorate.Cli.Parsing;
 using Quorate.Cli.Platform;
@@ -32,6 +33,8 @@ internal sealed class SalvageCommands(CliContext context)
 
     private readonly Option<bool> _json = new("--json") { Description = "Print one JSON object." };
 
+    private readonly BackupKeyOption _key = BackupKeyOption.ForWriting();
+
     public Command CreateVerify()
     {
         var command = new Command("verify", "List the damage in a data directory by file, key and revision.")
@@ -46,6 +49,7 @@ internal sealed class SalvageCommands(CliContext context)
             using var run = Open(parsed, directory);
             var report = run.Report(backup: null, keepsUncertain: false);
             string[] flags = parsed.GetValue(_generation) is > 0 and var n ? [$"--generation={n}"] : [];
+            var file = BackupKeyOption.HasVariable(context) ? "salvaged.db.gpg" : "salvaged.db";
             flags = report is { Keys: 0, Uncertain.Count: > 0 } ? [.. flags, "--keep-uncertain"] : flags;
             Print(parsed, report, report.Intact
                 ? [$"No damage found: {report.Keys} keys at revision {report.Revision}."]
@@ -54,7 +58,7 @@ internal sealed class SalvageCommands(CliContext context)
                     .. report.Damage.Where(one => one.IsMessage && report.Uncertain.Count > RepeatsDiagnosisAbove)
                         .Select(static one => one.What),
                     $"{report.Keys} keys are intact; {Summarize(report)}. If this is the only copy, save them with:",
-                    $"  {ShellLine.Of(context.Called, ["db", "salvage", directory, "salvaged.db", .. flags])}",
+                    $"  {ShellLine.Of(context.Called, ["db", "salvage", directory, file, .. flags])}",
                 ]);
             return report.Intact ? ExitCodes.Ok : ExitCodes.Error;
         });
@@ -74,7 +78,7 @@ internal sealed class SalvageCommands(CliContext context)
         };
         var command = new Command("salvage", "Write a backup of everything readable in a damaged data directory.")
         {
-            _path, file, _dataDirectory, keep, _generation, _json,
+            _path, file, _dataDirectory, keep, _generation, _key, _json,
         };
         OfflineCommand.SetBody(command, context, parsed =>
         {
@@ -83,6 +87,8 @@ internal sealed class SalvageCommands(CliContext context)
                 throw CommandException.Usage("give the data directory, and then the backup file to create");
             }
 
+            var cipher = _key.Load(parsed, context);
+            BackupKeyOption.CheckName(backup, cipher);
             RequireNewFile(backup, directory);
             using var run = Open(parsed, directory);
             var report = run.Report(backup, parsed.GetValue(keep));
@@ -92,8 +98,9 @@ internal sealed class SalvageCommands(CliContext context)
                 throw NothingSaved(report, run.State.CountKeys(keepsUncertain: true));
             }
 
-            Save(run, backup, parsed.GetValue(keep));
-            Print(parsed, report, DescribeBackup(report, run.NodeName, parsed.GetValue(keep)));
+            Save(run, backup, cipher, parsed.GetValue(keep));
+            string[] keyFlag = parsed.GetValue(_key) is { } keyFile ? [_key.Name, keyFile] : [];
+            Print(parsed, report, DescribeBackup(report, run.NodeName, keyFlag, parsed.GetValue(keep)));
             return ExitCodes.Ok;
         });
         return command;
@@ -129,7 +136,7 @@ internal sealed class SalvageCommands(CliContext context)
         }
     }
 
-    private static void Save(SalvageRun run, string backup, bool keepsUncertain)
+    private static void Save(SalvageRun run, string backup, IBackupCipher? cipher, bool keepsUncertain)
     {
         run.State.DiscardDamagedHistory();
         try
@@ -137,8 +144,18 @@ internal sealed class SalvageCommands(CliContext context)
             DurableFile.CreateAsync(backup, target =>
             {
                 using var view = run.State.Machine.OpenView();
-                BackupStream.Write(target, view, run.State, keepsUncertain);
+                if (cipher is null)
+                {
+                    Write(target);
+                }
+                else
+                {
+                    cipher.Encrypt(target, Write);
+                }
+
                 return Task.CompletedTask;
+
+                void Write(Stream content) => BackupStream.Write(content, view, run.State, keepsUncertain);
             }).GetAwaiter().GetResult();
         }
         catch (IOException fault)
@@ -147,7 +164,8 @@ internal sealed class SalvageCommands(CliContext context)
         }
     }
 
-    private IEnumerable<string> DescribeBackup(SalvageReport report, string? name, bool keepsUncertain)
+    private IEnumerable<string> DescribeBackup(
+        SalvageReport report, string? name, string[] keyFlag, bool keepsUncertain)
     {
         yield return $"Saved {Plural.Of(report.Keys, "key")} to {report.Backup}; {Summarize(report)}.";
         if (report.Lost.Any(static lost => lost.SupersededAt is not null))
@@ -171,7 +189,7 @@ internal sealed class SalvageCommands(CliContext context)
         yield return "If the other members have a quorum, replace this member instead of restoring. Otherwise stop "
             + "them, keep the old directory, and restore a new single-node cluster"
             + (name is null ? ", with the member's name for NAME:" : ":");
-        string[] target = ["--name", name ?? "NAME", "--data-dir", $"{report.DataDir}.new"];
+        string[] target = ["--name", name ?? "NAME", "--data-dir", $"{report.DataDir}.new", .. keyFlag];
         yield return "  " + ShellLine.Of(context.Called, ["snapshot", "restore", report.Backup!, .. target, .. bump]);
     }
 
