@@ -9,7 +9,7 @@ internal sealed record CaBundle(string Setting, string Path);
 
 /// <summary>Verifies the certificate of S3 or a credential service, and explains a rejection.</summary>
 /// <param name="server">The server's name in errors.</param>
-/// <param name="bundle">Replaces the system's CAs, as in other AWS tools. It is read for each connection.</param>
+/// <param name="bundle">The CAs to trust besides the system's. It is read for each connection.</param>
 /// <param name="time">The clock for validity periods.</param>
 internal sealed class CertificateCheck(string server, CaBundle? bundle, TimeProvider time)
 {
@@ -17,19 +17,15 @@ internal sealed class CertificateCheck(string server, CaBundle? bundle, TimeProv
     {
         options.RemoteCertificateValidationCallback = (_, certificate, chain, errors) =>
             Accept(certificate as X509Certificate2, chain, errors);
-        if (bundle is not null)
-        {
-            options.CertificateChainPolicy = ChainVerifier.OfflinePolicy();
 
-            // A resumed session may lack the intermediate certificates.
-            options.AllowTlsResume = false;
-        }
+        // A resumed session may lack the intermediate certificates.
+        options.AllowTlsResume &= bundle is null;
     }
 
     // Throws if it knows the reason for a rejection, because the error of a callback that returns false has none.
     private bool Accept(X509Certificate2? certificate, X509Chain? chain, SslPolicyErrors errors)
     {
-        if (bundle is null && errors == SslPolicyErrors.None)
+        if (errors == SslPolicyErrors.None)
         {
             return true;
         }
@@ -60,7 +56,7 @@ internal sealed class CertificateCheck(string server, CaBundle? bundle, TimeProv
     {
         (not CertificateProblem.UnknownAuthority, _) => "",
         (_, null) => "; for a private CA, set AWS_CA_BUNDLE to a PEM file with the CA's certificate",
-        _ => $"; add that CA's certificate to {bundle.Path}, because {bundle.Setting} replaces the system's CAs",
+        _ => $"; add that CA's certificate to {bundle.Path}, which {bundle.Setting} names",
     };
 
     private X509Certificate2Collection? LoadBundle()

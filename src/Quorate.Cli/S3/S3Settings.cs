@@ -36,7 +36,7 @@ internal sealed class S3Settings(Func<string, string?> environment, string addre
 
     public string? Variable(string name) => NonEmpty(environment(name));
 
-    /// <summary>Returns the CAs to trust instead of the system's, if the variable or the profile names any.</summary>
+    /// <summary>Returns the CAs to trust besides the system's, if the variable or the profile names any.</summary>
     public CaBundle? FindCaBundle()
     {
         const string name = "AWS_CA_BUNDLE";

@@ -208,7 +208,8 @@ internal static partial class NodeLog
     [LoggerMessage(
         1058, LogLevel.Error,
         "\"{Name}\" has lost writes that it had acknowledged; its data directory may be an old copy. To protect the "
-        + "cluster's data, it no longer takes part in Raft. To bring it back, {Steps}.")]
+        + "cluster's data, it no longer takes part in Raft. If it already runs elsewhere, stop this process. "
+        + "Otherwise, to bring it back, {Steps}.")]
     public static partial void WentBack(this ILogger logger, string name, string steps);
 
     [LoggerMessage(1018, LogLevel.Information, "Membership changed at log index {Index}: {Members}.")]

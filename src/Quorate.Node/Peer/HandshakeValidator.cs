@@ -76,8 +76,9 @@ internal static class HandshakeValidator
     /// <summary>Creates the rejection for a member that has lost acknowledged state.</summary>
     public static HandshakeRejection RejectWentBack(PeerHello other) => Reject(
         RefusedBecause.WentBack,
-        $"\"{other.Name}\" has lost writes that it had acknowledged; its data directory may be an old copy. It can "
-        + "only rejoin as a new member: run `quorate reset` on its directory, start it again, and run "
+        $"\"{other.Name}\" has lost writes that it had acknowledged; its data directory may be an old copy. If it "
+        + "already runs elsewhere, stop the rejected process. Otherwise it can only rejoin as a new member: run "
+        + "`quorate reset` on its directory, start it again, and run "
         + $"{TypedCommand.QuoteReplace(other.Member, other.PeerUrls)} against a current member");
 
     // Returns null if both sides are in the same cluster. Even a valid invitation is rejected, with Joining: the hub

@@ -81,8 +81,9 @@ internal sealed class Outages(IHostedMember member, MemberOptions settings, Func
             + TypedCommand.ForCluster(TypedCommand.StepsToComeBack(status.Name, settings), status.ClusterId)),
         NodeState.WentBack => new Outage(
             "went_back",
-            $"\"{status.Name}\" has lost writes that it had acknowledged (its data directory may be an old copy); to "
-            + $"bring it back, {TypedCommand.StepsToBeReplaced($"{status.Raft.Self}", settings)}"),
+            $"\"{status.Name}\" has lost writes that it had acknowledged (its data directory may be an old copy); if "
+            + "it already runs elsewhere, stop this process; otherwise, to bring it back, "
+            + TypedCommand.StepsToBeReplaced($"{status.Raft.Self}", settings)),
         _ when status.Conflict is { } conflict => new Outage(conflict.Reason, conflict.Message),
         _ when status.Corruption is { } finding => new Outage(
             "corrupt",

@@ -36,7 +36,7 @@ public sealed class S3CertificateTests : IDisposable
 
         Assert.True(byVariable.ExitCode == 0, byVariable.Error);
         Assert.True(byProfile.ExitCode == 0, byProfile.Error);
-        Assert.Contains("the AWS profile's ca_bundle replaces", byOtherProfile.Error);
+        Assert.Contains("the AWS profile's ca_bundle names", byOtherProfile.Error);
     }
 
     [Fact]
