@@ -48,6 +48,15 @@ internal static class Failures
         + $"--quota-backend-bytes, then run `{TypedCommand.DisarmAlarms}`; compaction does not free the history that "
         + "policies keep: see `quorate policy list`");
 
+    /// <summary>A backup held more old data than the member's memory allows.</summary>
+    public static Failure BackupAborted { get; } = new(
+        FailureCode.MemoryExhausted,
+        "the store changed so much during the backup that the old data no longer fit in memory; read the backup "
+        + "faster, take it when there are fewer writes, or raise the member's memory limit")
+    {
+        Reason = "backup_memory",
+    };
+
     /// <summary>A stored value does not match its checksum.</summary>
     public static Failure DamagedValue { get; } = new(
         FailureCode.Unreadable, "a stored value is damaged on this member; use another member, and see this one's log");

@@ -37,6 +37,7 @@ internal static class ErrorSamples
         ("backlog", Backlog.Rejection),
         ("memory budget", new MemoryBudget(1).Reject()),
         ("memory budget after a write", new MemoryBudget(1).Reject(wasApplied: true)),
+        ("backup aborted", Failures.BackupAborted),
         ("connection limit", TooManyConnections()),
         ("keys keep changing", HistoryFailures.KeepsChanging),
         ("basis lost", TransactionFailures.BasisLost),

@@ -126,9 +126,9 @@ internal sealed class ValueReads(WorkScheduler scheduler, TimeProvider time, ILo
         {
             return Report(fault);
         }
-        catch (BackupAbortedException aborted)
+        catch (BackupAbortedException)
         {
-            return new Failure(FailureCode.MemoryExhausted, aborted.Message) { Reason = "backup_memory" };
+            return Failures.BackupAborted;
         }
     }
 
@@ -154,7 +154,7 @@ internal sealed class ValueReads(WorkScheduler scheduler, TimeProvider time, ILo
 
     /// <summary>Logs that a backup was aborted to free memory.</summary>
     public void ReportAbortedBackup(Revision revision) =>
-        logger.BackupAborted(revision.Value, BackupAbortedException.Reason);
+        logger.BackupAborted(revision.Value, Failures.BackupAborted.Message);
 
     private static Outcome<T> RunWithoutBlocking<TState, T>(TState state, Func<TState, Outcome<T>> read)
     {

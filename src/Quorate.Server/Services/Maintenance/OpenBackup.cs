@@ -173,9 +173,4 @@ internal sealed class OpenBackup : IDisposable
 }
 
 /// <summary>Thrown when reading a backup that the member has aborted to free memory.</summary>
-internal sealed class BackupAbortedException() : IOException(Reason)
-{
-    public const string Reason =
-        "the store changed so much during the backup that the old data no longer fit in memory; read the backup "
-        + "faster, take it when there are fewer writes, or raise the member's memory limit";
-}
+internal sealed class BackupAbortedException() : IOException(Failures.BackupAborted.Message);
