@@ -32,11 +32,12 @@ internal sealed class RaftGroup : IDisposable
         // Create the Raft core, and the context that all components share.
         var options = process.Options;
         var hub = process.Hub;
-        var raftOptions = options.ToRaftOptions(process.Identity.Self);
+        var memory = new MemoryPlan(options, process.Seams.MemoryLimitBytes);
+        var raftOptions = options.ToRaftOptions(process.Identity.Self, memory);
         var core = new RaftCore(raftOptions, start.ToRaftStart(), process.Seams.Random);
         var view = new CoreView(core);
         _context = new GroupContext(
-            id, process.Identity, options, new MemoryPlan(options, process.Seams.MemoryLimitBytes),
+            id, process.Identity, options, memory,
             new GroupLogger(process.Logger, process.Metrics, Roster.Of(core.Config.Config).Members),
             process.Metrics, process.Seams.Completions);
         _context.Facts.Begin(core.Config);
@@ -114,7 +115,7 @@ internal sealed class RaftGroup : IDisposable
             Space = new SpaceMonitor(_context, view, state, process.ClusterClock, executor, process.QuotaBytes)
             {
                 Disk = _space,
-                Memory = new MemoryMonitor(_context.Memory, options.InMemory, process.Logger)
+                Memory = new MemoryMonitor(memory, options.InMemory, process.Logger)
                 {
                     ClusterId = process.Identity.ClusterId,
                 },

@@ -12,6 +12,7 @@ public sealed class MemberOptions
 
     // A distant peer gets one append per node loop iteration, so this must cover the iterations of a round trip.
     private const int AppendsInFlightMax = 4096;
+    private const long AppendBytesInFlightMax = 8 * 1024 * 1024;
 
     private volatile IReadOnlyList<string> _clientUrls = [];
     private readonly bool _hasQuota;
@@ -419,7 +420,7 @@ public sealed class MemberOptions
         }
     }
 
-    internal RaftOptions ToRaftOptions(NodeId self) => new()
+    internal RaftOptions ToRaftOptions(NodeId self, MemoryPlan memory) => new()
     {
         Self = self,
         ElectionTicks = ElectionTicks,
@@ -429,6 +430,7 @@ public sealed class MemberOptions
         RotatesElections = true,
         HeartbeatTicks = HeartbeatTicks,
         InflightMessagesMax = AppendsInFlightMax,
+        InflightBytesMax = Math.Min(AppendBytesInFlightMax, memory.InFlightBytes),
         UnpersistedBytesMax = UnpersistedBytesMax,
         UnappliedBytesMax = UnappliedBytesMax,
         NoopBytes = EntryRecord.SizeOf(payloadLength: 0),

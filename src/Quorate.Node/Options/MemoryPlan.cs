@@ -67,8 +67,11 @@ internal sealed class MemoryPlan
     /// <summary>The lasting memory at which puts stop; <c>long.MaxValue</c> if the limit is unknown.</summary>
     public long StoreBytes { get; } = long.MaxValue;
 
-    /// <summary>For client requests, the tombstones of deletes, and old data that a backup holds.</summary>
+    /// <summary>For client requests and their garbage, tombstones of deletes, and old data that backups hold.</summary>
     public long HeadroomBytes { get; }
+
+    /// <summary>The part of the headroom that garbage on the managed heap may take.</summary>
+    public long GarbageBytes => LimitBytes is null ? int.MaxValue : HeadroomBytes / 2;
 
     /// <inheritdoc cref="MemberOptions.ValueCacheBytes"/>
     public long ValueCacheBytes { get; }
@@ -82,7 +85,7 @@ internal sealed class MemoryPlan
     /// <summary>At this many bytes of values a checkpoint runs at full speed, so that puts need not wait.</summary>
     public long CheckpointBytes => BurstBytes / 2;
 
-    /// <summary>New puts also wait while this member has this many bytes of puts in flight.</summary>
+    /// <summary>The most bytes of puts that this member has in flight, and of entries on their way to a peer.</summary>
     public long InFlightBytes => _unitBytes;
 
     /// <summary>

@@ -101,15 +101,15 @@ public sealed class DiskStoreTests
         var node = cluster.Leader;
         node.IsBackgroundPaused = true;
         var puts = new List<ToldPut>();
-        for (var i = 0; i < 20; i++)
+        for (var i = 0; i < 30; i++)
         {
             puts.Add(node.Propose(CommandCodec.ToBytes(PutOf(i, bytes: 2000))));
             cluster.Tick();
         }
 
         // Checkpoints are paused, so no values are saved. The node stops applying entries once the unsaved values would
-        // fill four segment files, which takes 16 puts.
-        Assert.Equal(16, puts.Count(put => put.IsTold));
+        // fill six segment files, which takes 24 puts.
+        Assert.Equal(24, puts.Count(put => put.IsTold));
         node.IsBackgroundPaused = false;
         cluster.Until(() => puts.TrueForAll(put => put.IsTold));
         Assert.All(puts, put => Assert.True(put.Outcome.IsDone));

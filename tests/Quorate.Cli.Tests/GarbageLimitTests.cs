@@ -1,0 +1,42 @@
+using Quorate.Cli.Serve;
+
+namespace Quorate.Cli.Tests;
+
+public sealed class GarbageLimitTests
+{
+    private const long MiB = 1 << 20;
+
+    // The heap gains 1 MiB of garbage before each of 40 checks.
+    [Theory]
+    [InlineData(8, 20, 4)]
+    [InlineData(8, 200, 0)]
+    [InlineData(174, 20, 0)]
+    public void A_small_heap_is_collected_when_garbage_fills_its_share(long shareMiB, long liveMiB, int expected)
+    {
+        var (bytes, collections) = (liveMiB * MiB, 0);
+        var limit = new GarbageLimit(
+            shareMiB * MiB, () => bytes, () => (bytes, collections) = (liveMiB * MiB, collections + 1));
+
+        for (var check = 0; check < 40; check++)
+        {
+            bytes += MiB;
+            limit.Check();
+        }
+
+        Assert.Equal(expected, collections);
+    }
+
+    [Fact]
+    public void Growth_that_survives_causes_only_one_collection()
+    {
+        var (bytes, collections) = (10 * MiB, 0);
+        var limit = new GarbageLimit(8 * MiB, () => bytes, () => collections++);
+        limit.Check();
+
+        bytes += 20 * MiB;
+        limit.Check();
+        limit.Check();
+
+        Assert.Equal(1, collections);
+    }
+}
