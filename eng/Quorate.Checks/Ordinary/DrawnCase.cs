@@ -1,3 +1,5 @@
+using System.Security.Cryptography;
+
 namespace Quorate.Checks;
 
 /// <summary>How the backup of a <see cref="DrawnCase"/> is read.</summary>
@@ -18,14 +20,15 @@ internal sealed record DrawnCase
 
     public DrawnCase(int seed)
     {
-        var random = new Random(seed);
+        // Random gives similar sequences for consecutive seeds, so hash the seed first.
+        var random = new Random(BitConverter.ToInt32(SHA256.HashData(BitConverter.GetBytes(seed))));
         Seed = seed;
         MemoryMiB = Pick(128, 128, 192, 256, 512);
         DiskMiB = [.. Enumerable.Range(0, OrdinaryMachines.Count).Select(_ => Pick(768, 1536, 4096))];
         KeysPercent = Pick(10, 40, 65);
         KeyBytes = Pick(16, 200);
         ValueBytes = Pick(30, 300);
-        RequestIds = Pick(0, 0, 20_000, 200_000);
+        RequestIds = Pick(0, 0, 0, 20_000, 20_000, 200_000);
         BurstMiB = Pick(128, 256, 512);
         BurstValueBytes = Pick(20_000, 100_000, 500_000, 600_000, 1_400_000);
         BurstWriters = Math.Min(Pick(4, 16, 48), BurstBytesInFlightMax / BurstValueBytes);

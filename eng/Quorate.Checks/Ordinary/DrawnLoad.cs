@@ -8,7 +8,7 @@ namespace Quorate.Checks;
 /// <summary>The writes and the backup of a <see cref="DrawnCase"/>. Nothing is retried.</summary>
 internal sealed class DrawnLoad(Cluster cluster, DrawnCase drawn, Timeline timeline)
 {
-    private const int PutsPerTxn = 128, SmallWriters = 32;
+    private const int PutsPerTxn = 128, SmallWriters = 64, ErrorsMax = 20;
 
     // What a key takes in memory and in the store, apart from its own bytes.
     private const int MemoryBytesPerKey = 110, StoredBytesPerKey = 80;
@@ -19,10 +19,14 @@ internal sealed class DrawnLoad(Cluster cluster, DrawnCase drawn, Timeline timel
     private static readonly TimeSpan OverwritePause = TimeSpan.FromMilliseconds(10);
 
     private int _keys;
+    private int _errors;
     private long _burstBytesLeft;
 
     /// <summary>Whether the member aborted the backup to free memory.</summary>
     public bool WasBackupAborted { get; private set; }
+
+    // After a member has died, each further request would take a whole timeout.
+    private bool HasGivenUp => Volatile.Read(ref _errors) >= ErrorsMax;
 
     /// <summary>Creates the keys, which take their share of a memory threshold.</summary>
     public async Task FillAsync(long thresholdBytes)
@@ -42,7 +46,8 @@ internal sealed class DrawnLoad(Cluster cluster, DrawnCase drawn, Timeline timel
         using var http = new HttpClient();
         var value = new byte[drawn.ValueBytes];
         var options = new ParallelOptions { MaxDegreeOfParallelism = SmallWriters };
-        await Parallel.ForAsync(0, drawn.RequestIds, options, async (id, cancellationToken) =>
+        var ids = Enumerable.Range(0, drawn.RequestIds).TakeWhile(_ => !HasGivenUp);
+        await Parallel.ForEachAsync(ids, options, async (id, cancellationToken) =>
         {
             var url = $"{cluster.Nodes[id % cluster.Nodes.Count].Url}/key/{ScatteredKey(id).ToStringUtf8()}";
             using var put = new HttpRequestMessage(HttpMethod.Put, url) { Content = new ByteArrayContent(value) };
@@ -67,7 +72,7 @@ internal sealed class DrawnLoad(Cluster cluster, DrawnCase drawn, Timeline timel
         {
             using var channel = cluster.OpenChannel(members[writer % members.Count]);
             var put = new PutRequest { Key = ByteString.CopyFromUtf8($"burst/{writer}"), Value = value };
-            while (Interlocked.Add(ref _burstBytesLeft, -value.Length) >= 0)
+            while (Interlocked.Add(ref _burstBytesLeft, -value.Length) >= 0 && !HasGivenUp)
             {
                 await RecordAsync("large put", new KV.KVClient(channel).PutAsync(put).ResponseAsync);
             }
@@ -75,7 +80,7 @@ internal sealed class DrawnLoad(Cluster cluster, DrawnCase drawn, Timeline timel
         var overwrites = OverwriteAsync(members[^1], burst);
 
         // By then the backup's view has the most values that await a checkpoint.
-        await Workloads.UntilAsync(() => Interlocked.Read(ref _burstBytesLeft) < bytes / 4 * 3, default);
+        await Workloads.UntilAsync(() => HasGivenUp || Interlocked.Read(ref _burstBytesLeft) < bytes / 4 * 3, default);
         if (backup != BackupPace.None)
         {
             await RecordAsync("backup", BackUpAsync(members[0], backup == BackupPace.Stalled ? burst : null));
@@ -141,6 +146,7 @@ internal sealed class DrawnLoad(Cluster cluster, DrawnCase drawn, Timeline timel
         catch (Exception e) when (e is RpcException or HttpRequestException)
         {
             error = $"{what}: {(e as RpcException)?.Status.Detail ?? e.Message}";
+            Interlocked.Increment(ref _errors);
         }
 
         timeline.Calls.Enqueue(new(what, start, timeline.Now - start, error));
