@@ -6,21 +6,24 @@ public sealed class GarbageLimitTests
 {
     private const long MiB = 1 << 20;
 
-    // The heap gains 1 MiB of garbage before each of 40 checks.
+    // The heap gains 1 MiB of garbage before each of 70 checks.
     [Theory]
-    [InlineData(8, 20, 4)]
-    [InlineData(8, 200, 0)]
-    [InlineData(174, 20, 0)]
-    public void A_small_heap_is_collected_when_garbage_fills_its_share(long shareMiB, long liveMiB, int expected)
+    [InlineData(true, 20, 4)]
+    [InlineData(true, 200, 0)]
+    [InlineData(false, 20, 0)]
+    public void A_small_heap_is_collected_while_memory_is_short(bool isShort, long liveMiB, int expected)
     {
         var (bytes, collections) = (liveMiB * MiB, 0);
         var limit = new GarbageLimit(
-            shareMiB * MiB, () => bytes, () => (bytes, collections) = (liveMiB * MiB, collections + 1));
+            () => bytes, () => isShort, () => (bytes, collections) = (liveMiB * MiB, collections + 1));
 
-        for (var check = 0; check < 40; check++)
+        for (var check = 0; check < 70; check++)
         {
             bytes += MiB;
-            limit.Check();
+            if (limit.IsExceeded())
+            {
+                limit.Collect();
+            }
         }
 
         Assert.Equal(expected, collections);
@@ -29,14 +32,14 @@ public sealed class GarbageLimitTests
     [Fact]
     public void Growth_that_survives_causes_only_one_collection()
     {
-        var (bytes, collections) = (10 * MiB, 0);
-        var limit = new GarbageLimit(8 * MiB, () => bytes, () => collections++);
-        limit.Check();
+        var bytes = 10 * MiB;
+        var limit = new GarbageLimit(() => bytes, static () => true, static () => { });
+        Assert.False(limit.IsExceeded());
 
         bytes += 20 * MiB;
-        limit.Check();
-        limit.Check();
+        Assert.True(limit.IsExceeded());
+        limit.Collect();
 
-        Assert.Equal(1, collections);
+        Assert.False(limit.IsExceeded());
     }
 }

@@ -1,40 +1,50 @@
+using Quorate.Node;
+using Quorate.Server;
+
 namespace Quorate.Cli.Serve;
 
 /// <summary>
-/// Keeps the managed heap's garbage within its share of the memory limit. The runtime lets the old generations double
-/// before it collects them, and does not plan for the store's native memory. A small container has no space for that.
+/// Collects the managed heap's garbage before it takes the process over its memory limit. The runtime lets the heap
+/// double between full collections, and does not plan for the store's native memory.
 /// </summary>
-/// <param name="garbageBytesMax">How much the old generations may grow between two full collections.</param>
-/// <param name="measure">Returns the size of the old generations as of the last collection.</param>
+/// <param name="measureHeap">Returns the size of all objects, including garbage.</param>
+/// <param name="isMemoryShort">Whether the process is close to its limit.</param>
 /// <param name="collect">Collects all garbage and returns the free memory to the system.</param>
-internal sealed class GarbageLimit(long garbageBytesMax, Func<long> measure, Action collect)
+internal sealed class GarbageLimit(Func<long> measureHeap, Func<bool> isMemoryShort, Action collect)
 {
+    // Half of this is generation 0, which the runtime collects by itself.
+    private const long GrowthBytesMax = 16 << 20;
+
     // A larger heap is left to the runtime, because the pause grows with the number of objects.
-    private const long OldBytesMax = 96 << 20;
+    private const long HeapBytesMax = 96 << 20;
+
+    // Large values leave several times their size in buffers, so a burst can fill the limit in a tenth of a second.
+    private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(10);
 
     private long _smallestBytes = long.MaxValue;
 
-    /// <summary>The size of generation 2 and of the large and pinned object heaps.</summary>
-    public static long MeasureProcess()
+    /// <summary>Watches this process's heap until disposed.</summary>
+    public static IDisposable Start(IHostedMember member, TimeProvider time)
     {
-        var bytes = 0L;
-        foreach (var generation in GC.GetGCMemoryInfo().GenerationInfo[GC.MaxGeneration..])
-        {
-            bytes += generation.SizeAfterBytes;
-        }
-
-        return bytes;
+        var limit = new GarbageLimit(
+            static () => GC.GetTotalMemory(forceFullCollection: false),
+            static () => ProcessMemory.MeasureHeadroomBytes() < 0,
+            static () => GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true));
+        return new StatusTimer(member, time, Interval, limit.IsExceeded, limit.Collect);
     }
 
-    /// <summary>Runs a garbage collection if the old generations have grown too much.</summary>
-    public void Check()
+    /// <summary>Whether memory is short, and the heap has grown enough for a collection to help.</summary>
+    public bool IsExceeded()
     {
-        var bytes = measure();
+        var bytes = measureHeap();
         _smallestBytes = Math.Min(_smallestBytes, bytes);
-        if (bytes - _smallestBytes >= garbageBytesMax && _smallestBytes + garbageBytesMax <= OldBytesMax)
-        {
-            collect();
-            _smallestBytes = measure();
-        }
+        return bytes - _smallestBytes >= GrowthBytesMax && _smallestBytes <= HeapBytesMax && isMemoryShort();
+    }
+
+    /// <summary>Runs a full collection. What survives it no longer counts as growth.</summary>
+    public void Collect()
+    {
+        collect();
+        _smallestBytes = measureHeap();
     }
 }

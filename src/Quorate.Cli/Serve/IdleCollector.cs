@@ -41,18 +41,13 @@ internal sealed class IdleCollector(Func<LogIndex> commitIndex, IdleCollector.IM
         void Collect();
     }
 
-    /// <summary>Checks this process's heap, and its <see cref="GarbageLimit"/>, until disposed.</summary>
+    /// <summary>Calls <c>Check</c> while this process's heap may need a collection, until disposed.</summary>
     public static IDisposable Start(IHostedMember member, TimeProvider time)
     {
         var heap = new ProcessHeap();
         var collector = new IdleCollector(() => member.Raft.Commit, heap);
         collector.OnStarted();
-        var garbage = new GarbageLimit(member.Space!.Plan.GarbageBytes, GarbageLimit.MeasureProcess, heap.Collect);
-        return new StatusTimer(member, time, Interval, () => collector._hasGrown || heap.HasChanged, () =>
-        {
-            garbage.Check();
-            collector.Check();
-        });
+        return new StatusTimer(member, time, Interval, () => collector._hasGrown || heap.HasChanged, collector.Check);
     }
 
     /// <summary>Collects the buffers of WAL recovery, because a node in a busy cluster may never be idle.</summary>

@@ -23,9 +23,6 @@ internal sealed class MemoryPlan
     private const long StoreReserveBytes = 128 * MiB;
     private const int StoreShareMin = 6;
 
-    // Deleting all keys adds a tombstone for each, but no index entries.
-    private const int HeadroomPercentMin = 75;
-
     // The bounds of the transient memory are multiples of this unit.
     private const long UnitBytesMin = 3 * MiB / 2, UnitBytesMax = 16 * MiB;
     private const int BurstUnits = 4, ValueUnits = 6, LogUnits = 3, EntryCacheUnits = 1;
@@ -52,10 +49,12 @@ internal sealed class MemoryPlan
         StoreBytes = Math.Max(limit / StoreShareMin, (limit - StoreReserveBytes - walBytes - ValueCacheBytes) / 2);
         SharedCacheBytes = ValueCacheBytes == 0 ? 0 : Math.Min(SharedCacheBytesMax, limit / SharedCacheShare);
 
+        // A backup holds the values that awaited a checkpoint when it began, and the records that are compacted while
+        // it runs. So the headroom has a second share of values, and half of the store's.
         var rest = limit - FixedBytes - ValueCacheBytes - StoreBytes;
-        var headroomMin = StoreBytes / 100 * HeadroomPercentMin;
-        _unitBytes = Math.Clamp((rest - headroomMin) / TransientUnits, UnitBytesMin, UnitBytesMax);
-        HeadroomBytes = Math.Max(headroomMin, rest - (TransientUnits * _unitBytes));
+        var halfOfStore = StoreBytes / 2;
+        _unitBytes = Math.Clamp((rest - halfOfStore) / (TransientUnits + ValueUnits), UnitBytesMin, UnitBytesMax);
+        HeadroomBytes = Math.Max(halfOfStore + ValueBytes, rest - (TransientUnits * _unitBytes));
     }
 
     /// <summary>The memory that the process may use; null if it is unknown.</summary>
@@ -69,9 +68,6 @@ internal sealed class MemoryPlan
 
     /// <summary>For client requests and their garbage, tombstones of deletes, and old data that backups hold.</summary>
     public long HeadroomBytes { get; }
-
-    /// <summary>The part of the headroom that garbage on the managed heap may take.</summary>
-    public long GarbageBytes => LimitBytes is null ? int.MaxValue : HeadroomBytes / 2;
 
     /// <inheritdoc cref="MemberOptions.ValueCacheBytes"/>
     public long ValueCacheBytes { get; }

@@ -49,8 +49,6 @@ internal sealed class SpaceMonitor(
     /// <summary>Whether no checkpoint can be expected soon. Any thread may call it.</summary>
     public required Func<bool> AreCheckpointsFailing { get; init; }
 
-    public MemoryPlan Plan => context.Memory;
-
     public SpaceLimits Limits => _limits;
 
     /// <summary>This member's quota; null for none.</summary>
@@ -91,13 +89,13 @@ internal sealed class SpaceMonitor(
     /// <summary>Whether the memory plan lets another put start, given the bytes of those in flight.</summary>
     public bool HasMemoryForPut(long inFlightBytes)
     {
-        if (inFlightBytes >= Plan.InFlightBytes)
+        if (inFlightBytes >= context.Memory.InFlightBytes)
         {
             return false;
         }
 
         var pendingBytes = state.Machine.Board.CurrentOrNull?.Stats.PendingBytes ?? 0;
-        return pendingBytes + inFlightBytes < Plan.BurstBytes || AreCheckpointsFailing();
+        return pendingBytes + inFlightBytes < context.Memory.BurstBytes || AreCheckpointsFailing();
     }
 
     /// <summary>Reports that a write waits for space. It must report that again until it fits.</summary>

@@ -28,7 +28,10 @@ public sealed class MemoryPlanTests
             var parts = plan.FixedBytes + plan.ValueCacheBytes + plan.ValueBytes + plan.LogBytes
                 + plan.EntryCacheBytes + plan.StoreBytes + plan.HeadroomBytes;
             Assert.Equal(limit >= smallest, parts <= limit);
+
+            // Deleting all keys adds a tombstone for each, but no index entries.
             Assert.True(plan.HeadroomBytes >= plan.StoreBytes * 0.74);
+            Assert.True(plan.HeadroomBytes >= plan.ValueBytes);
             Assert.True(plan.SharedCacheBytes <= plan.StoreBytes + plan.ValueCacheBytes);
         });
     }
