@@ -18,6 +18,9 @@ internal sealed record DrawnCase
     // A burst that is larger waits for the memory budget of requests, which has a time limit of its own.
     private const int BurstBytesInFlightMax = 24_000_000;
 
+    // This bounds the time of a run.
+    private const int BurstPutsMax = 4000;
+
     public DrawnCase(int seed)
     {
         // Random gives similar sequences for consecutive seeds, so hash the seed first.
@@ -29,8 +32,9 @@ internal sealed record DrawnCase
         KeyBytes = Pick(16, 200);
         ValueBytes = Pick(30, 300);
         RequestIds = Pick(0, 0, 0, 20_000, 20_000, 200_000);
-        BurstMiB = Pick(128, 256, 512);
+        var burstMiB = Pick(128, 256, 512);
         BurstValueBytes = Pick(20_000, 100_000, 500_000, 600_000, 1_400_000);
+        BurstMiB = (int)Math.Min(burstMiB, ((long)BurstPutsMax * BurstValueBytes) >> 20);
         BurstWriters = Math.Min(Pick(4, 16, 48), BurstBytesInFlightMax / BurstValueBytes);
         Backup = Pick(Enum.GetValues<BackupPace>());
         RestartsFollower = Pick(false, false, true);

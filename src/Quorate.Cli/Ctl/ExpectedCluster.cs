@@ -19,7 +19,7 @@ internal static class ExpectedCluster
 
     /// <summary>
     /// Checks every endpoint, because a command may fail over to any of them. Returns the options to continue with,
-    /// which list the endpoints that did not respond.
+    /// which list the endpoints that did not respond or are in no cluster.
     /// </summary>
     /// <exception cref="CommandException">An endpoint belongs to another cluster, or none responded.</exception>
     public static async Task<ConnectionOptions> CheckAsync(
@@ -50,17 +50,23 @@ internal static class ExpectedCluster
         }
     }
 
-    // Returns the error if the endpoint does not report its cluster.
-    private static async Task<QuorateException?> CheckOneAsync(
+    // Returns the error if the endpoint does not report a cluster.
+    private static async Task<Exception?> CheckOneAsync(
         ClientCall call, string endpoint, UInt128 expected, CancellationToken cancellationToken)
     {
         try
         {
             var status = await call.AskAsync(
                 client => client.Maintenance.GetStatusAsync(endpoint, cancellationToken), cancellationToken);
-            return status.Header.ClusterId == (ulong)expected
-                ? null
-                : throw new CommandException(Describe(endpoint, status.Header.ClusterId, expected));
+            var found = status.Header.ClusterId;
+            if (found == (ulong)expected)
+            {
+                return null;
+            }
+
+            // A node that waits to be added is often among the endpoints.
+            var mismatch = new CommandException(Describe(endpoint, found, expected));
+            return found == 0 ? mismatch : throw mismatch;
         }
         catch (QuorateException fault)
         {

@@ -162,7 +162,8 @@ internal static class HandshakeValidator
             return Reject(
                 RefusedBecause.Removed,
                 $"{other} was removed from the cluster of {own}; to add \"{other.Name}\" again, run `quorate reset` on "
-                + $"its directory first");
+                + "its directory first. But if `quorate member list` still has that name, the node has lost its data "
+                + "directory, and needs `quorate member replace`");
         }
 
         if (other.State == NodeState.WentBack)

@@ -93,12 +93,25 @@ public sealed class BackupKeyTests : IDisposable
     [InlineData("backup-keyfile")]
     [InlineData("backup_key_file")]
     [InlineData("backups-key-file")]
+    [InlineData("backup-key")]
+    [InlineData("backup-encryption-key-file")]
     public void Misspelled_setting_in_a_config_file_fails_startup(string name)
     {
         var config = Path.Combine(_folder, "quorate.yaml");
         File.WriteAllText(config, $"backup-dir: /backups\n{name}: backup.key\n");
 
         Assert.Contains("did you mean 'backup-key-file'", StartLineRun.Of("", ("QUORATE_CONFIG_FILE", config)).Fault);
+    }
+
+    [Theory]
+    [InlineData("")]
+    [InlineData("''")]
+    public void Empty_setting_in_a_config_file_fails_startup(string value)
+    {
+        var config = Path.Combine(_folder, "quorate.yaml");
+        File.WriteAllText(config, $"backup-dir: /backups\nbackup-key-file: {value}\n");
+
+        Assert.Contains("'backup-key-file' is empty", StartLineRun.Of("", ("QUORATE_CONFIG_FILE", config)).Fault);
     }
 
     public void Dispose() => _folder.Dispose();

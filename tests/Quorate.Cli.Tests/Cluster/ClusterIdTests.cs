@@ -28,11 +28,13 @@ public sealed class ClusterIdTests(RealNode node) : IClassFixture<RealNode>
         await empty.InitializeAsync();
         try
         {
-            var mixed = await RunAtAsync([node.Endpoint, empty.Endpoint], "put", "mixed", "1");
+            var mixed = await RunAtAsync([empty.Endpoint, node.Endpoint], "put", "mixed", "1");
+            var alone = await RunAtAsync([empty.Endpoint], "put", "alone", "1");
             var begun = await empty.RunAsync("raft-add", "n2", empty.PeerEndpoint, "--cluster-id", "0");
 
-            Assert.Contains($"{empty.Endpoint} is in no cluster yet", mixed.Error);
-            Assert.Equal("", (await node.RunAsync("get", "mixed")).Out);
+            Assert.Contains($"{empty.Endpoint} is in no cluster yet", alone.Error);
+            Assert.Equal((0, ""), (mixed.ExitCode, mixed.Error));
+            Assert.NotEqual("", (await node.RunAsync("get", "mixed")).Out);
             Assert.Equal((0, ""), (begun.ExitCode, begun.Error));
         }
         finally

@@ -277,6 +277,23 @@ public sealed class ClusterStatusTests : IAsyncLifetime
         Assert.Contains(" cluster=d ", shown.Out);
     }
 
+    [Theory]
+    [InlineData("\"0a\"", 0)]
+    [InlineData("\"0b\"", 1)]
+    [InlineData("null", 1)]
+    public async Task Check_fails_if_the_members_have_different_backup_keys(string lastKey, int exitCode)
+    {
+        Array.Fill(_fields, BackupField("\"0a\""));
+        _fields[2] = BackupField(lastKey);
+
+        var run = await RunAsync("--check");
+
+        Assert.Equal(exitCode, run.ExitCode);
+        Assert.Equal(exitCode == 1, run.Out.Contains("different backup keys: 0a on n1, n2;", StringComparison.Ordinal));
+
+        static string BackupField(string key) => $$""" "backup":{"keyId":{{key}}}, """;
+    }
+
     [Fact]
     public async Task Check_flag_distinguishes_a_degraded_cluster_from_a_lost_quorum()
     {

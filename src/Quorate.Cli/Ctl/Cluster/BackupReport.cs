@@ -34,6 +34,23 @@ internal static class BackupReport
         call.Print(columns, rows);
     }
 
+    /// <summary>Reports members whose keys differ, because the leader's key decides who can read a backup.</summary>
+    public static IEnumerable<string> FindDifferentKeys(IEnumerable<NodeReport> nodes)
+    {
+        string[] keys =
+        [
+            .. from node in nodes
+               where node.Status?.Backup is not null
+               group node.Name by node.Status!.Backup!.KeyId ?? "no key" into key
+               select $"{key.Key} on {string.Join(", ", key)}",
+        ];
+        if (keys.Length > 1)
+        {
+            yield return $"The members have different backup keys: {string.Join("; ", keys)}. "
+                + "Give them all the same --backup-key-file.";
+        }
+    }
+
     /// <summary>Formats the backup state as <c>name=value</c> fields, to append to a node's status line.</summary>
     public static string Fields(BackupStatus? backup) => backup is null
         ? ""

@@ -51,8 +51,9 @@ internal sealed class SalvageCommands(CliContext context)
             string[] flags = parsed.GetValue(_generation) is > 0 and var n ? [$"--generation={n}"] : [];
             var file = BackupKeyOption.HasVariable(context) ? "salvaged.db.gpg" : "salvaged.db";
             flags = report is { Keys: 0, Uncertain.Count: > 0 } ? [.. flags, "--keep-uncertain"] : flags;
+            var doubt = report.IsEndUnverified ? ", but the WAL's end is unverified" : "";
             Print(parsed, report, report.Intact
-                ? [$"No damage found: {report.Keys} keys at revision {report.Revision}."]
+                ? [$"No damage found{doubt}: {report.Keys} keys at revision {report.Revision}."]
                 : run.State.CountKeys(keepsUncertain: true) == 0 ? [$"No key can be saved; {Summarize(report)}."]
                 : [
                     .. report.Damage.Where(one => one.IsMessage && report.Uncertain.Count > RepeatsDiagnosisAbove)
@@ -150,7 +151,7 @@ internal sealed class SalvageCommands(CliContext context)
                 }
                 else
                 {
-                    cipher.Encrypt(target, Write);
+                    new BackupContent(cipher).Write(backup, target, Write);
                 }
 
                 return Task.CompletedTask;

@@ -26,7 +26,7 @@ internal static class ListCommand
             var (backups, form) = (Find(location, context), options.FormOf(parsed.CommandResult));
             if (backups.Length == 0 && form != OutputFormat.Json)
             {
-                context.Error.WriteLine(TerminalText.Escape($"{location} contains no *.db or *.db.gz files"));
+                context.Error.WriteLine(TerminalText.Escape($"{location} contains no *.db, *.db.gz or *.gpg files"));
                 return ExitCodes.Ok;
             }
 

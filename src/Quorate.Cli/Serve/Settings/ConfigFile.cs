@@ -1,3 +1,4 @@
+using Quorate.Cli.Encryption;
 using Quorate.Cli.Parsing;
 using Quorate.Cli.Text;
 using Quorate.Server;
@@ -143,7 +144,9 @@ internal sealed class ConfigFile
     private void ReportUnknown(string name, long line, YamlNode node)
     {
         var dashed = name.Replace('_', '-');
-        var meant = Suggestion.For(dashed, _known);
+        var namesBackupKey = dashed.StartsWith("backup-", StringComparison.Ordinal)
+            && dashed.Split('-').Contains("key") && !dashed.Contains("kms", StringComparison.Ordinal);
+        var meant = namesBackupKey ? BackupKeyFile.Flag : Suggestion.For(dashed, _known);
         if (name.StartsWith("x-", StringComparison.Ordinal) || (meant is null && node.HasAnchor))
         {
             return;
@@ -154,7 +157,7 @@ internal sealed class ConfigFile
             && (text is null or "" or "new" || BoolText.Parse(text) == false);
         if (!isOff && meant is not null && !_settings.ContainsKey(meant)
             && Critical.Any(critical => meant.EndsWith(critical, StringComparison.Ordinal))
-            && (Suggestion.Distance(dashed, meant) <= 2 || dashed == "root-password"))
+            && (Suggestion.Distance(dashed, meant) <= 2 || dashed == "root-password" || namesBackupKey))
         {
             Fault(line, message);
         }
@@ -168,6 +171,12 @@ internal sealed class ConfigFile
     {
         // As in etcd, an empty value keeps the default. The exception is the compaction retention, where it means 0.
         var text = TextOf(name, line, node);
+        if (name == BackupKeyFile.Flag && node is YamlNode.Value { Text: null or "" })
+        {
+            // This usually comes from an unset variable in a template, and must not turn encryption off.
+            Fault(line, $"'{name}' is empty; name the key file, or remove the line for unencrypted backups");
+        }
+
         if (text is null || (text.Length == 0 && name != SettingTable.RetentionFlag))
         {
             return;
