@@ -18,6 +18,9 @@ internal sealed record DrawnCase
     // A burst that is larger waits for the memory budget of requests, which has a time limit of its own.
     private const int BurstBytesInFlightMax = 24_000_000;
 
+    // The smallest supported limit; see docs/operations/sizing.md.
+    private const int SmallestMemoryMiB = 184;
+
     // This bounds the time of a run.
     private const int BurstPutsMax = 4000;
 
@@ -26,7 +29,7 @@ internal sealed record DrawnCase
         // Random gives similar sequences for consecutive seeds, so hash the seed first.
         var random = new Random(BitConverter.ToInt32(SHA256.HashData(BitConverter.GetBytes(seed))));
         Seed = seed;
-        MemoryMiB = Pick(128, 128, 192, 256, 512);
+        MemoryMiB = Pick(SmallestMemoryMiB, SmallestMemoryMiB, 192, 256, 512);
         DiskMiB = [.. Enumerable.Range(0, OrdinaryMachines.Count).Select(_ => Pick(768, 1536, 4096))];
         KeysPercent = Pick(10, 40, 65);
         KeyBytes = Pick(16, 200);

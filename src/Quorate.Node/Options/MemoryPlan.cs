@@ -23,6 +23,9 @@ internal sealed class MemoryPlan
     private const long StoreReserveBytes = 128 * MiB;
     private const int StoreShareMin = 6;
 
+    // The smallest budget for client requests, and their garbage.
+    private const long HeadroomBytesMin = 40 * MiB;
+
     // The bounds of the transient memory are multiples of this unit.
     private const long UnitBytesMin = 3 * MiB / 2, UnitBytesMax = 16 * MiB;
     private const int BurstUnits = 4, ValueUnits = 6, LogUnits = 3, EntryCacheUnits = 1;
@@ -54,7 +57,7 @@ internal sealed class MemoryPlan
         var rest = limit - FixedBytes - ValueCacheBytes - StoreBytes;
         var halfOfStore = StoreBytes / 2;
         _unitBytes = Math.Clamp((rest - halfOfStore) / (TransientUnits + ValueUnits), UnitBytesMin, UnitBytesMax);
-        HeadroomBytes = Math.Max(halfOfStore + ValueBytes, rest - (TransientUnits * _unitBytes));
+        HeadroomBytes = Math.Max(HeadroomBytesMin, rest - (TransientUnits * _unitBytes));
     }
 
     /// <summary>The memory that the process may use; null if it is unknown.</summary>

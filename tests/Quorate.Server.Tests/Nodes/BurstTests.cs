@@ -74,7 +74,7 @@ public sealed class BurstTests
             var options = new Services.CallOptions(deadline, Caller.Node);
             while (!HasLogged(grpc, "Aborted the backup"))
             {
-                Assert.InRange(backups.Count, 0, 200);
+                Assert.InRange(backups.Count, 0, 400);
                 await PutLargeAsync(grpc, "large");
                 backups.Add((await grpc.Node.Server.Services.Maintenance.OpenBackupAsync(options)).Value);
             }

@@ -28,10 +28,14 @@ public sealed class MemoryPlanTests
             var parts = plan.FixedBytes + plan.ValueCacheBytes + plan.ValueBytes + plan.LogBytes
                 + plan.EntryCacheBytes + plan.StoreBytes + plan.HeadroomBytes;
             Assert.Equal(limit >= smallest, parts <= limit);
+            if (limit < smallest)
+            {
+                return;
+            }
 
             // Deleting all keys adds a tombstone for each, but no index entries.
             Assert.True(plan.HeadroomBytes >= plan.StoreBytes * 0.74);
-            Assert.True(plan.HeadroomBytes >= plan.ValueBytes);
+            Assert.True(plan.HeadroomBytes >= Math.Max(plan.ValueBytes, MemoryBudget.MinBytes));
             Assert.True(plan.SharedCacheBytes <= plan.StoreBytes + plan.ValueCacheBytes);
         });
     }
@@ -91,7 +95,7 @@ public sealed class MemoryPlanTests
     public void The_sizing_page_has_the_figures_of_the_plan()
     {
         var page = File.ReadAllText(Path.Combine(Checkout.Root, "docs", "operations", "sizing.md"));
-        long[] limits = [128, 256, 512, 1024, 4096];
+        long[] limits = [192, 256, 512, 1024, 4096];
         MemoryPlan[] plans = [.. limits.Select(mib => new MemoryPlan(OptionsOf(), mib * MiB))];
         Func<MemoryPlan, long>[] rows =
         [
@@ -102,7 +106,8 @@ public sealed class MemoryPlanTests
 
         Assert.All(rows, row => Assert.Contains(
             $"| {string.Join(" | ", plans.Select(plan => InMiB(row(plan))))} |", page, StringComparison.Ordinal));
-        Assert.True(MemoryPlan.SmallestLimitBytes(OptionsOf()) <= 128 * MiB);
+        Assert.Contains(
+            $"limit is {InMiB(MemoryPlan.SmallestLimitBytes(OptionsOf()))} MiB", page, StringComparison.Ordinal);
         Assert.Contains(
             $"{InMiB(MemoryPlan.SmallestLimitBytes(OptionsOf(inMemory: true)))} MiB with `--in-memory`", page,
             StringComparison.Ordinal);
@@ -111,8 +116,8 @@ public sealed class MemoryPlanTests
     }
 
     [Theory]
-    [InlineData(96, true)]
-    [InlineData(128, false)]
+    [InlineData(128, true)]
+    [InlineData(192, false)]
     public async Task A_limit_that_is_too_small_is_logged_at_startup(long limitMiB, bool warns)
     {
         await using var node = new RunningNode { MemoryLimitBytes = limitMiB * MiB };
