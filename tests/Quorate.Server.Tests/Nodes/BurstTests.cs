@@ -72,13 +72,15 @@ public sealed class BurstTests
             // Each backup holds the values that awaited a checkpoint when it began, and is never read.
             var deadline = Deadline.After(TimeProvider.System, TimeSpan.FromMinutes(5));
             var options = new Services.CallOptions(deadline, Caller.Node);
-            while (!HasLogged(grpc, "Aborted the backup"))
+            var plan = new Node.MemoryPlan(grpc.Node.MemberOptions, 32 * MiB);
+            while (!HasLogged(grpc, "Aborted the backup") && StatsOf(grpc).HeldBytes <= plan.HeadroomBytes + (4 * MiB))
             {
                 Assert.InRange(backups.Count, 0, 400);
                 await PutLargeAsync(grpc, "large");
                 backups.Add((await grpc.Node.Server.Services.Maintenance.OpenBackupAsync(options)).Value);
             }
 
+            await Wait.UntilAsync(() => HasLogged(grpc, "Aborted the backup"));
             Assert.Throws<BackupAbortedException>(() => backups[0].Read(default).Count());
             backups.Skip(1).ToList().ForEach(static backup => backup.Dispose());
             await Wait.UntilAsync(() => StatsOf(grpc).HeldBytes < MiB);
