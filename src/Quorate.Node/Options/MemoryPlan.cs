@@ -26,6 +26,9 @@ internal sealed class MemoryPlan
     // The smallest budget for client requests, and their garbage.
     private const long HeadroomBytesMin = 40 * MiB;
 
+    // Deleting all keys adds a tombstone for each, but no index entries.
+    private const int HeadroomPercentMin = 70;
+
     // The bounds of the transient memory are multiples of this unit.
     private const long UnitBytesMin = 3 * MiB / 2, UnitBytesMax = 16 * MiB;
     private const int BurstUnits = 4, ValueUnits = 6, LogUnits = 3, EntryCacheUnits = 1;
@@ -57,7 +60,8 @@ internal sealed class MemoryPlan
         var rest = limit - FixedBytes - ValueCacheBytes - StoreBytes;
         var halfOfStore = StoreBytes / 2;
         _unitBytes = Math.Clamp((rest - halfOfStore) / (TransientUnits + ValueUnits), UnitBytesMin, UnitBytesMax);
-        HeadroomBytes = Math.Max(HeadroomBytesMin, rest - (TransientUnits * _unitBytes));
+        var headroomMin = Math.Max(HeadroomBytesMin, StoreBytes / 100 * HeadroomPercentMin);
+        HeadroomBytes = Math.Max(headroomMin, rest - (TransientUnits * _unitBytes));
     }
 
     /// <summary>The memory that the process may use; null if it is unknown.</summary>

@@ -289,7 +289,7 @@ public sealed class ClusterStatusTests : IAsyncLifetime
         var run = await RunAsync("--check");
 
         Assert.Equal(exitCode, run.ExitCode);
-        Assert.Equal(exitCode == 1, run.Out.Contains("different backup keys: 0a on n1, n2;", StringComparison.Ordinal));
+        Assert.Contains(exitCode == 0 ? "healthy" : "different backup keys: 0a on n1, n2;", run.Out);
 
         static string BackupField(string key) => $$""" "backup":{"keyId":{{key}}}, """;
     }

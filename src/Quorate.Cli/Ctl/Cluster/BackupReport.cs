@@ -41,6 +41,7 @@ internal static class BackupReport
         [
             .. from node in nodes
                where node.Status?.Backup is not null
+               orderby node.Name
                group node.Name by node.Status!.Backup!.KeyId ?? "no key" into key
                select $"{key.Key} on {string.Join(", ", key)}",
         ];
