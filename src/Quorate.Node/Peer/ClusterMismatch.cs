@@ -76,7 +76,7 @@ internal static class ClusterMismatch
         $"\"{starting.Name}\" is bootstrapping a new cluster, but \"{running.Name}\" already belongs to cluster "
         + $"{running.ClusterId:x32}. If \"{starting.Name}\" is a member that has lost its data, run "
         + $"{TypedCommand.QuoteReplace(formerId, starting.PeerUrls)} against \"{running.Name}\"; if it is a new "
-        + $"one, run `{TypedCommand.ForCluster(TypedCommand.Add(starting.Name, starting.PeerUrls), running.ClusterId)}"
+        + $"one, run `{AddCommand(starting, running)}"
         + "`. If it is an original member that has "
         + $"never run, correct its {(isSameToken ? "" : "--initial-cluster-token or ")}--initial-cluster and restart "
         + "it";
@@ -84,4 +84,7 @@ internal static class ClusterMismatch
     private static string Format(IReadOnlyList<MemberInfo> members) => string.Join(',', members
         .OrderBy(static member => member.Name, StringComparer.Ordinal)
         .SelectMany(static member => member.PeerUrls.Select(url => $"{member.Name}={url}")));
+
+    private static string AddCommand(PeerHello starting, PeerHello running) =>
+        TypedCommand.ForCluster(TypedCommand.AddToKnownCluster(starting.Name, starting.PeerUrls), running.ClusterId);
 }

@@ -35,8 +35,9 @@ public static class TypedCommand
         + "its data";
 
     /// <summary>The command that adds a running node. It is run against a current member.</summary>
+    /// <remarks>This names no cluster, because a node that knows none may be added to any.</remarks>
     public static string Add(string name, IReadOnlyList<string> peerUrls) =>
-        $"quorate member add {Word(name)} --peer-urls {Urls(peerUrls)} {UnknownCluster}";
+        $"quorate member add {Word(name)} --peer-urls {Urls(peerUrls)}";
 
     /// <summary>
     /// The command that replaces a member with a running node. It must be sent to a member other than the one being
@@ -59,7 +60,7 @@ public static class TypedCommand
     public static string StepsToComeBack(string name, MemberOptions options)
     {
         ArgumentNullException.ThrowIfNull(options);
-        return StepsToRejoin(Add(name, options.AdvertisePeerUrls), options);
+        return StepsToRejoin(AddToKnownCluster(name, options.AdvertisePeerUrls), options);
     }
 
     /// <summary>Instructions for rejoining after data loss: the node replaces the member that it used to be.</summary>
@@ -87,6 +88,10 @@ public static class TypedCommand
     internal static string ForCluster(string advice, UInt128 cluster) => cluster == UInt128.Zero
         ? advice
         : advice.Replace(UnknownCluster, $"{ClusterOption} {cluster:x32}", StringComparison.Ordinal);
+
+    /// <summary>Like <see cref="Add"/>, for a node that is meant for a certain cluster.</summary>
+    internal static string AddToKnownCluster(string name, IReadOnlyList<string> peerUrls) =>
+        $"{Add(name, peerUrls)} {UnknownCluster}";
 
     /// <summary>The command that removes a member.</summary>
     internal static string Remove(string id) => $"quorate member remove {Word(id)}";

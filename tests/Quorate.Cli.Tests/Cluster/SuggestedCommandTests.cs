@@ -47,12 +47,14 @@ public sealed class SuggestedCommandTests(RealNode otherCluster) : IClassFixture
         Assert.Contains("member update", changes);
     }
 
-    // The commands of TypedCommand, both before and after their cluster is known.
+    // The commands of TypedCommand, both before and after their cluster is known. The exception is the one that adds an
+    // empty node without any cluster, for which the operator chooses the target.
     private static IEnumerable<string> Built()
     {
         const BindingFlags all = BindingFlags.Static | BindingFlags.Public | BindingFlags.NonPublic;
         var constants = typeof(TypedCommand).GetFields(all).Select(static field => field.GetValue(null));
-        var results = typeof(TypedCommand).GetMethods(all).Where(static method => !method.IsPrivate)
+        var results = typeof(TypedCommand).GetMethods(all)
+            .Where(static method => !method.IsPrivate && method.Name != nameof(TypedCommand.Add))
             .Select(static method => method.Invoke(null, [.. method.GetParameters().Select(SampleOf)]));
         return from text in constants.Concat(results).OfType<string>()
                from form in (string[])[text, text.Replace("CLUSTER_ID", $"{MeantId:x32}")]

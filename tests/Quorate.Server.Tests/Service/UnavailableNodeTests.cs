@@ -142,7 +142,7 @@ public sealed class UnavailableNodeTests
         Assert.Equal("unconfigured", answer.Code);
         Assert.Equal(
             "\"n1\" is not a member of a cluster yet: to add it to a cluster, run `quorate member add n1 --peer-urls "
-            + "http://127.0.0.1:2380 --cluster-id CLUSTER_ID` against a member, or `quorate member replace OLD "
+            + "http://127.0.0.1:2380` against a member, or `quorate member replace OLD "
             + "--peer-urls http://127.0.0.1:2380 --name n1` to replace a lost member; to start a new, empty cluster, "
             + "run `quorate raft-add n1 127.0.0.1:2380 --cluster-id 0` against this node",
             answer.Message);
