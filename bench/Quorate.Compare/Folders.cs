@@ -6,7 +6,8 @@ namespace Quorate.Compare;
 
 /// <summary>
 /// Measures listing 100 folders and reading a pattern that matches nothing, on one node, in a small and a large store.
-/// The same client calls run against etcd, which ignores the filters, so that the client applies them.
+/// The same client calls run against etcd, which ignores the filters, so that the client applies them. That
+/// takes many minutes in the large store, so there etcd only lists all keys.
 /// </summary>
 internal sealed class Folders(Settings settings, Report report)
 {
@@ -90,12 +91,18 @@ internal sealed class Folders(Settings settings, Report report)
         await FillAsync(client.Kv, keys);
         await side.SettleAsync();
 
+        var all = await TimeAsync(async () =>
+            Expect(keys, (await client.Kv.GetAsync(KeyRange.Prefix(Root), new() { KeysOnly = true })).KeyValues.Count));
+        if (settings.Contenders[number].IsEtcd && keys > SmallKeys)
+        {
+            report.Line($"| {side.Name} | {keys:N0} | | | {all:N0} | | | |");
+            return default;
+        }
+
         string[] command = settings.Contenders[^1].Build.CommandLine("ls", Root, "--endpoints", url, "--timeout", "3m");
         var listing = await TimeAsync(async () => Expect(FolderCount, await client.Kv.ListAsync(Root).CountAsync()));
         var process = await TimeAsync(async () =>
             Expect(FolderCount, (await Checkout.RunAsync(command[0], command[1..])).Trim().Split('\n').Length));
-        var all = await TimeAsync(async () =>
-            Expect(keys, (await client.Kv.GetAsync(KeyRange.Prefix(Root), new() { KeysOnly = true })).KeyValues.Count));
         var pattern = await TimeAsync(FindNothingAsync);
         var duration = TimeSpan.FromSeconds(settings.Seconds);
         var alone = await TimeGetsAsync(other.Kv, Task.Delay(duration));
