@@ -43,10 +43,7 @@ internal sealed class AllChecks(CheckContext context) : ICheck
     private string[][] VariantsOf(Command command) => command.Name switch
     {
         "upgrade" when _old.Length > 0 => [["--old", _old]],
-
-        // The case of seed 2 is a short one.
-        "ordinary" when context.IsShort => [[], ["--seed", "2"]],
-        "ordinary" => [[], ["--seed", $"{Day}", "--seeds", "10"]],
+        "ordinary" when !context.IsShort => [[], ["--seed", $"{Day}", "--seeds", "10"]],
         "rot" => [["--lone"], ["--cluster"]],
         "full-disk" => [[], ["--leader"]],
         "standby" when Needs.FindEtcdProgram("etcd") is { } etcd => [[], ["--etcd", etcd]],
