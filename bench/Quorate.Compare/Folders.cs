@@ -20,8 +20,8 @@ internal sealed class Folders(Settings settings, Report report)
     /// <summary>Runs the benchmark and prints its results. Returns false if a limit was missed.</summary>
     public async Task<bool> MeasureAsync()
     {
-        report.Line($"Keys such as `{KeyOf(0)}` in {FolderCount} folders. `ls` is `Kv.ListAsync`, the command is the "
-            + $"whole process `quorate ls {Root}`, and all keys is one keys-only `Range`. The pattern is `{NoMatch}`. "
+        report.Line($"Keys such as {KeyOf(0)} in {FolderCount} folders. `ls` is `Kv.ListAsync`, the command is the "
+            + $"whole process `quorate ls {Root}`, and all keys is one keys-only `Range`. The pattern is {NoMatch}. "
             + "Medians in ms; the last two columns are another client's gets, alone and during such reads.");
         report.Line();
         report.Line("| server | keys | ls | ls command | all keys | pattern | get p99 | get p99 beside the pattern |");
