@@ -448,7 +448,7 @@ public sealed partial class PeerHub
         lock (_gate)
         {
             change(Array.Find(_groups, known => known.Group == group)
-                ?? throw new InvariantViolationException($"the members of {group} are set before the group is opened"));
+                ?? throw new InvariantViolationException($"cannot set the members of {group}, which is not open"));
             MergeGroupMembers();
         }
     }
