@@ -51,12 +51,19 @@ start_wine() {
   mount --bind "$windows_tools" "$wine_root/windows"
   mount --bind "$packages" "$wine_root/packages"
 
-  # The server saves the registry when it stops.
-  trap 'in_wine_root /usr/lib/wine/wineserver64 --kill || true' EXIT
+  trap stop_wine EXIT
   if [ ! -e "$wine_root/prefix/system.reg" ]; then
     # Wine would offer to download Mono and Gecko. Afterwards .NET needs mscoree.
     in_wine_root WINEDLLOVERRIDES=mscoree,mshtml= /usr/lib/wine/wine64 wineboot --init
   fi
+  ln -sfn / "$wine_root/prefix/dosdevices/z:"
+}
+
+# The server saves the registry when it stops. Outside the chroot, drive Z: would lead `dotnet format` and other tools
+# that scan the checkout through the whole file system.
+stop_wine() {
+  in_wine_root /usr/lib/wine/wineserver64 --kill || true
+  rm -f "$wine_root/prefix/dosdevices/z:"
 }
 
 # Runs a Windows program. The current directory must be inside the chroot.
