@@ -115,14 +115,9 @@ internal sealed class Attempts(IHostedMember member, TimeProvider time, Cancella
     // down or transferring leadership.
     private async ValueTask<bool> WaitToRetryAsync(RefusalReason? rejected, CallOptions options)
     {
-        var waitLeft = options.Wait - options.Deadline.Elapsed;
-        if (waitLeft <= TimeSpan.Zero)
-        {
-            return false;
-        }
-
-        var isRetryable =
-            IsTransient(rejected) || (options.RetriesWhenOverloaded && rejected == RefusalReason.Overloaded);
+        var isRetryable = rejected == RefusalReason.Overloaded
+            ? options.RetriesWhenOverloaded && options.Deadline.Left > RetryPause
+            : IsTransient(rejected) && options.Wait > options.Deadline.Elapsed;
         if (!isRetryable)
         {
             return false;

@@ -10,8 +10,8 @@ internal sealed record CallOptions(Deadline Deadline, Caller Caller)
     public TimeSpan Wait { get; init; }
 
     /// <summary>
-    /// Whether the call is also retried when it is rejected because the member is overloaded. Set for requests that
-    /// must survive heavy write load, such as lease renewals.
+    /// Whether the call is retried until its deadline while the member is overloaded, whatever <see cref="Wait"/> is.
+    /// Set for requests that must survive heavy write load, such as lease renewals.
     /// </summary>
     public bool RetriesWhenOverloaded { get; init; }
 

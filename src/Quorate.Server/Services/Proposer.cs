@@ -33,9 +33,9 @@ internal sealed class Proposer(IHostedMember member, Attempts attempts, TimeoutC
     /// <summary>
     /// Retries a proposal as long as the last attempt is known not to have been applied, and records the final outcome.
     /// </summary>
-    public async ValueTask<Outcome<ApplyResult>> FinishAsync(Proposal proposal, ProposeOutcome outcome)
+    public async ValueTask<Outcome<ApplyResult>> FinishAsync(
+        Proposal proposal, ProposeOutcome outcome, CallOptions options)
     {
-        var options = proposal.Options;
         if (!outcome.IsDone)
         {
             outcome = await attempts.RetryRejectedAsync(new Attempt(proposal), outcome, options);

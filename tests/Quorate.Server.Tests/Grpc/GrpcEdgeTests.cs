@@ -143,18 +143,18 @@ public sealed class GrpcEdgeTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Overloaded_node_retries_a_lease_renewal_but_rejects_a_put()
+    public async Task Overloaded_node_retries_a_lease_renewal_but_rejects_a_revoke()
     {
         var refusals = 3;
         _api.Member.Propose = () => refusals-- > 0
             ? ProposeOutcome.NotDone(RefusalReason.Overloaded)
             : ProposeOutcome.Done(default, default);
 
-        var put = await RefusalOfAsync(Kv.PutAsync(new PutRequest { Key = Bytes("a") }));
+        var revoke = await RefusalOfAsync(Leases.LeaseRevokeAsync(new LeaseRevokeRequest { ID = 8 }));
         using var renewals = Leases.LeaseKeepAlive();
         await renewals.RequestStream.WriteAsync(new LeaseKeepAliveRequest { ID = 7 });
 
-        Assert.Equal((StatusCode.ResourceExhausted, "etcdserver: too many requests"), put);
+        Assert.Equal((StatusCode.ResourceExhausted, "etcdserver: too many requests"), revoke);
         Assert.True(await renewals.ResponseStream.MoveNext(default));
         Assert.Equal(4, _api.Member.Proposed.Count);
     }

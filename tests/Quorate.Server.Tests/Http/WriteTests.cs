@@ -110,7 +110,8 @@ public sealed class WriteTests
         api.Member.Propose = () => ProposeOutcome.NotDone(reason);
         api.Member.ReadIndex = () => new ReadOutcome(false, reason, LogIndex.Zero);
 
-        foreach (var answer in new[] { await api.PostAsync("/key", "{\"a\":\"1\"}"), await api.GetAsync("/key/a") })
+        var put = await api.PostAsync(status == 429 ? "/key?timeout=200ms" : "/key", "{\"a\":\"1\"}");
+        foreach (var answer in new[] { put, await api.GetAsync("/key/a") })
         {
             Assert.Equal(status, (int)answer.Status);
             Assert.Equal(code, answer.Code);
@@ -233,7 +234,6 @@ public sealed class WriteTests
     }
 
     [Theory]
-    [InlineData(RefusalReason.Overloaded)]
     [InlineData(RefusalReason.Unconfigured)]
     [InlineData(RefusalReason.NoSpace)]
     public async Task Rejection_that_a_new_leader_would_not_fix_is_not_retried(RefusalReason refused)
@@ -244,6 +244,20 @@ public sealed class WriteTests
         await api.PostAsync("/key?wait=1m", "{\"a\":\"1\"}");
 
         Assert.Single(api.Member.Proposed);
+    }
+
+    [Fact]
+    public async Task Put_waits_while_the_log_is_full_even_without_a_wait_parameter()
+    {
+        await using var api = await ApiUnderTest.StartAsync();
+        var rejections = 2;
+        api.Member.Propose = () => rejections-- > 0
+            ? ProposeOutcome.NotDone(RefusalReason.Overloaded)
+            : ProposeOutcome.Done(default, default);
+
+        var put = await api.PostAsync("/key?timeout=1m", "{\"a\":\"1\"}");
+
+        Assert.Equal((HttpStatusCode.OK, 3), (put.Status, api.Member.Proposed.Count));
     }
 
     [Fact]

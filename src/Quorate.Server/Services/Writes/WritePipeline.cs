@@ -69,7 +69,7 @@ internal sealed class WritePipeline(
         }
 
         var firstAttempt = await proposer.SubmitAsync(write.Proposal);
-        return await proposer.FinishAsync(write.Proposal, firstAttempt);
+        return await proposer.FinishAsync(write.Proposal, firstAttempt, options);
     }
 
     /// <summary>
@@ -127,7 +127,9 @@ internal sealed class WritePipeline(
         Outcome<ApplyResult> outcome = default;
         try
         {
-            outcome = await proposer.FinishAsync(write.Proposal, first);
+            // The throttle bounds only this member's puts, so those of all members can still fill the leader's log.
+            var retries = reserved.IsInFlight ? options with { RetriesWhenOverloaded = true } : options;
+            outcome = await proposer.FinishAsync(write.Proposal, first, retries);
 
             // A claim (a compaction pin or key reservation) blocked the command. It may end or be revoked.
             if (outcome.Rejected is { Result.Claims: not null })
