@@ -73,14 +73,18 @@ public sealed class GrpcProtocolTests(GrpcNode node) : IClassFixture<GrpcNode>
     {
         using var wire = await ConnectAsync(node.Node.ClientUrl);
 
-        // The first call has already expired when it arrives. The other two never send a body.
+        // This call has expired when it arrives. Its stream is also reset if the response precedes the body.
         await wire.SendAsync(
             Frame(Headers, EndHeaders, 1, HeadersOf(Put, ("grpc-timeout", "1n"))),
-            Frame(Data, EndStream, 1, Message(new PutRequest { Key = Bytes("late") }.ToByteArray())),
+            Frame(Data, EndStream, 1, Message(new PutRequest { Key = Bytes("late") }.ToByteArray())));
+        Assert.Equal((int)StatusCode.DeadlineExceeded, await wire.StatusOfAsync(1));
+        await wire.SettleAsync();
+
+        // These two never send a body.
+        await wire.SendAsync(
             Frame(Headers, EndHeaders, 3, HeadersOf(Put, ("grpc-timeout", "200m"))),
             Frame(Headers, EndHeaders, 5, HeadersOf(Put, ("grpc-timeout", "50m"))));
 
-        Assert.Equal((int)StatusCode.DeadlineExceeded, await wire.StatusOfAsync(1));
         Assert.Equal((int)StatusCode.DeadlineExceeded, await wire.StatusOfAsync(null));
         Assert.Equal(5 + 3, (await wire.NextAsync(Reset)).Stream + (await wire.NextAsync(Headers)).Stream);
         Assert.Empty((await node.Kv.RangeAsync(new RangeRequest { Key = Bytes("late") })).Kvs);
