@@ -29,7 +29,7 @@ internal sealed class GarbageLimit(Func<long> measureHeap, Func<bool> isMemorySh
         var limit = new GarbageLimit(
             static () => GC.GetTotalMemory(forceFullCollection: false),
             static () => ProcessMemory.MeasureHeadroomBytes() < 0,
-            static () => GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true));
+            new IdleCollector.ProcessHeap().Collect);
         return new StatusTimer(member, time, Interval, limit.IsExceeded, limit.Collect);
     }
 

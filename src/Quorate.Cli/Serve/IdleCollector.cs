@@ -81,7 +81,8 @@ internal sealed class IdleCollector(Func<LogIndex> commitIndex, IdleCollector.IM
         _committedAfterCollection = managedHeap.Measure().Committed;
     }
 
-    private sealed class ProcessHeap : IManagedHeap
+    /// <summary>This process's managed heap.</summary>
+    internal sealed class ProcessHeap : IManagedHeap
     {
         private volatile int _collections;
 
