@@ -61,6 +61,9 @@ data-dir: /var/lib/quorate/data
 #backup-keep: 24
 #backup-gzip: false
 
+# Also saves the changes between backups, so that a restore loses only seconds. Run `quorate snapshot merge` before it.
+#backup-changes-interval: 10s
+
 # Encrypts the backups. Create one key with `openssl rand -hex 32`, and copy it to each member, where only root and the
 # user "quorate" should be able to read it. Keep another copy elsewhere: without the key, the backups are lost.
 #backup-key-file: /etc/quorate/backup.key

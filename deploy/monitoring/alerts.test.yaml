@@ -284,6 +284,17 @@ tests:
 
   - interval: 1m
     input_series:
+      - {series: 'quorate_backup_changes_age_seconds{instance="bad"}', values: 5+60x20}
+      - {series: 'quorate_backup_changes_age_seconds{instance="good"}', values: 5x7 65 125 185 5x9}
+      - {series: 'quorate_backup_changes_interval_seconds{instance="bad"}', values: 10x20}
+      - {series: 'quorate_backup_changes_interval_seconds{instance="good"}', values: 10x20}
+    promql_expr_test:
+      - expr: count by (instance) (ALERTS{alertname="QuorateBackupChangesBehind", alertstate="firing"})
+        eval_time: 10m
+        exp_samples: [{labels: '{instance="bad"}', value: 1}]
+
+  - interval: 1m
+    input_series:
       - {series: 'quorate_tls_certificate_expiry_timestamp_seconds{instance="bad"}', values: 500000x60}
       - {series: 'quorate_tls_certificate_expiry_timestamp_seconds{instance="good"}', values: 700000x60}
     promql_expr_test:

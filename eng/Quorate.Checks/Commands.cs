@@ -12,6 +12,7 @@ public static class Commands
         new("large-store", c => new LargeStore(c), "Serve a store that is larger than memory."),
         new("memory", c => new MemoryBudget(c), "Ask a node for far more memory than it has."),
         new("standby", c => new Standby(c), "Mirror to a standby through kills, a compaction and data loss."),
+        new("continuous-backup", c => new ContinuousBackup(c), "Merge changes that were saved through faults."),
         new("rot", c => new Rot(c), "Damage each kind of file, in a cluster and on a lone node."),
         new("crowds", c => new Crowds(c), "Put keys beside crowds of watchers, leases and stalled clients."),
         new("grow-and-shrink", c => new GrowAndShrink(c), "Grow from one node to five and back under load."),
@@ -38,6 +39,7 @@ public static class Commands
         new("large-upload", c => new LargeUpload(c), "Upload a backup that is larger than memory to S3."),
         new("bench", c => new Bench(c), "Measure three nodes: table, million, restart or values."),
         new("background", c => new Background(c), "Measure latency during background work."),
+        new("changes-cost", c => new ChangesCost(c), "Measure latency and uploads with continuous backups."),
         new("dashboard", c => new Dashboard(c), "Measure the dashboard with a large store."),
         new("mirror-lag", c => new MirrorLag(c), "Measure a standby's lag at the source's full put rate."),
         new("dotnext", c => new DotNext(c), "Measure Quorate beside a store on DotNext's Raft."),
@@ -54,7 +56,7 @@ public static class Commands
         if (Array.Find(All, command => command.Name == args.FirstOrDefault()) is not { } command)
         {
             Console.WriteLine("usage: eng/check NAME [OPTION ...] [--help]\n");
-            Array.ForEach(All, one => Console.WriteLine($"  {one.Name,-17}{one.Summary}"));
+            Array.ForEach(All, one => Console.WriteLine($"  {one.Name,-19}{one.Summary}"));
             return args is ["--help"] ? 0 : 2;
         }
 

@@ -179,6 +179,22 @@ def test_a_backup_in_s3_is_restored_only_once_although_the_values_stay_set(kube)
     assert_waiting(kube, "unconfigured", *INITIAL)
 
 
+def test_the_changes_since_the_last_backup_are_merged_and_restored(kube):
+    start_s3(kube.network, "backups")
+    kube.secrets["quorate-s3"] = CREDENTIALS
+    install(kube, backup={"url": "s3://backups/prod", "changesInterval": "1s"},
+            s3={"endpoint": ENDPOINT, "addressing": "path", "existingSecret": "quorate-s3"})
+    pod = kube.pods["quorate-0"]
+    until("a backup", lambda: ".db.gz," in pod.shell("quorate snapshot list s3://backups/prod"))
+    pod.quorate("put", "color", "red")
+    until("the changes", lambda: "changes-revision=3 " in pod.quorate("status"))
+    upgrade(kube, "backup.url=,bootstrap=false")
+    kube.lose_volumes(*INITIAL)
+
+    follow(kube, "Restoring a backup", "From S3")
+    assert_cluster(kube, 3, "red")
+
+
 def test_an_encrypted_backup_in_s3_is_restored_with_the_key_from_its_secret(kube):
     start_s3(kube.network, "backups")
     kube.secrets["quorate-s3"] = CREDENTIALS

@@ -61,6 +61,8 @@ backup:
   # s3://BUCKET/PREFIX turns on scheduled backups. Give each cluster its own prefix.
   url: ""
   interval: 1h
+  # Also save the changes between backups this often, such as 10s, so that a restore loses only seconds.
+  changesInterval: ""
   keep: 24
   # Also keep the last backup of this many days and weeks.
   keepDaily: 0

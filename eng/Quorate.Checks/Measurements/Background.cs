@@ -1,8 +1,7 @@
 using System.Collections.Concurrent;
-using System.Diagnostics;
 using System.Runtime.InteropServices;
-using Grpc.Core;
 using Quorate.Protocol;
+using static Quorate.Checks.SteadyLoad;
 
 namespace Quorate.Checks;
 
@@ -31,28 +30,27 @@ internal sealed class Background(CheckContext context) : ICheck
     private readonly int _valueBytes = Math.Min(8192, context.Number("--value-bytes", 4096));
     private readonly int _rate = Math.Clamp(context.Number("--rate", 500), 1, 10_000);
     private readonly Cluster _cluster = context.NewCluster(nodes: 3);
-    private readonly Stopwatch _clock = Stopwatch.StartNew();
-    private readonly ConcurrentQueue<(int Round, string Kind, Window Time)> _samples = [];
     private readonly ConcurrentQueue<Window> _checkpoints = [];
     private readonly ConcurrentQueue<double> _deletedSegments = [], _createdSegments = [];
     private readonly List<Window> _steady = [], _compactions = [], _backups = [];
     private readonly List<double> _busyShares = [];
-    private KV.KVClient[] _clients = [];
     private int _failures;
 
     private Dataset Data => field ??= new(_valueBytes, _valueBytes);
+
+    private SteadyLoad Load => field ??= new(Data, _keys, _rate, "put", "get");
 
     public Task<string?> FindSkipReasonAsync() => Prerequisites.LinuxAsync();
 
     public async Task<bool> RunAsync()
     {
-        _clients = [.. _cluster.Nodes.Select(node => new KV.KVClient(_cluster.OpenChannel(node)))];
+        Load.Clients = [.. _cluster.Nodes.Select(node => new KV.KVClient(_cluster.OpenChannel(node)))];
         List<FileSystemWatcher> watchers = [];
         try
         {
             await _cluster.StartAllAsync();
             watchers.AddRange(_cluster.Nodes.Select(WatchCheckpoints));
-            await Data.PutAllAsync(_clients[0], Enumerable.Range(0, _keys), generation: 0);
+            await Data.PutAllAsync(Load.Clients[0], Enumerable.Range(0, _keys), generation: 0);
             for (var round = 0; round < _rounds; round++)
             {
                 await RoundAsync(round);
@@ -66,8 +64,6 @@ internal sealed class Background(CheckContext context) : ICheck
 
         return Print(await context.Build.ReadVersionAsync());
     }
-
-    private double Now() => _clock.Elapsed.TotalSeconds;
 
     private FileSystemWatcher WatchCheckpoints(ClusterNode node)
     {
@@ -83,11 +79,11 @@ internal sealed class Background(CheckContext context) : ICheck
 
         void OnFile(object sender, FileSystemEventArgs file)
         {
-            begun ??= Now();
+            begun ??= Load.Now;
             NoteSegment(_createdSegments, file);
             if (Path.GetExtension(file.Name) == ".snap")
             {
-                _checkpoints.Enqueue(new Window(begun.Value, Now() + TailSeconds));
+                _checkpoints.Enqueue(new Window(begun.Value, Load.Now + TailSeconds));
                 begun = null;
             }
         }
@@ -96,7 +92,7 @@ internal sealed class Background(CheckContext context) : ICheck
         {
             if (Path.GetExtension(file.Name) == ".seg")
             {
-                times.Enqueue(Now());
+                times.Enqueue(Load.Now);
             }
         }
     }
@@ -105,82 +101,37 @@ internal sealed class Background(CheckContext context) : ICheck
     {
         Console.Error.WriteLine($"Round {round + 1} of {_rounds}");
         var leader = await _cluster.WaitForLeaderAsync(TimeSpan.FromMinutes(1));
-        var kv = _clients[_cluster.Nodes.ToList().IndexOf(leader)];
+        var kv = Load.Clients[_cluster.Nodes.ToList().IndexOf(leader)];
         await Data.PutAllAsync(kv, Enumerable.Range(0, _keys).Where(_ => Random.Shared.Next(4) > 0), round + 1);
 
         // Pause between the measured phases, so that checkpoints from one phase finish before the next begins. The
         // first pause also serves as a warm-up.
         using var stop = new CancellationTokenSource();
-        var load = Task.Factory.StartNew(() => Load(round, stop.Token), TaskCreationOptions.LongRunning).Unwrap();
+        var load = Load.RunAsync(round, stop.Token);
         await Task.Delay(TimeSpan.FromSeconds(3));
         var before = ReadProcessorTicks();
-        _steady.Add(await TimeAsync(() => Task.Delay(TimeSpan.FromSeconds(_seconds))));
+        _steady.Add(await Load.TimeAsync(() => Task.Delay(TimeSpan.FromSeconds(_seconds))));
         var after = ReadProcessorTicks();
         _busyShares.Add(1 - ((after.Idle - before.Idle) / (after.All - before.All)));
 
         var revision = (await kv.RangeAsync(new RangeRequest { Key = Dataset.Key(0) })).Header.Revision;
         var compaction = new CompactionRequest { Revision = revision, Physical = true };
-        _compactions.Add(await TimeAsync(
+        _compactions.Add(await Load.TimeAsync(
             () => kv.CompactAsync(compaction, deadline: DateTime.UtcNow.AddMinutes(5)).ResponseAsync));
         await Task.Delay(TimeSpan.FromSeconds(2));
 
         var file = Path.Combine(context.Folder, "backup.db");
         var save = context.Build.CommandLine("snapshot", "save", file, "--endpoints", leader.Url);
-        _backups.Add(await TimeAsync(() => Checkout.RunAsync(save[0], save[1..])));
+        _backups.Add(await Load.TimeAsync(() => Checkout.RunAsync(save[0], save[1..])));
         await stop.CancelAsync();
         await load;
         File.Delete(file);
     }
 
-    private async Task<Window> TimeAsync(Func<Task> work)
-    {
-        var start = Now();
-        await work();
-        return new Window(start, Now());
-    }
-
-    // Runs on a thread of its own, because timers are too coarse to space the requests evenly.
-    private Task Load(int round, CancellationToken stop)
-    {
-        var (start, requests) = (Now(), new List<Task>());
-        while (!stop.WaitHandle.WaitOne(1))
-        {
-            while (requests.Count < (Now() - start) * 2 * _rate)
-            {
-                var isPut = requests.Count % 2 == 0;
-                requests.Add(SendAsync(round, isPut, _clients[requests.Count % _clients.Length]));
-            }
-        }
-
-        return Task.WhenAll(requests);
-    }
-
-    private async Task SendAsync(int round, bool isPut, KV.KVClient kv)
-    {
-        var (key, start, deadline) = (Random.Shared.Next(_keys), Now(), DateTime.UtcNow.AddSeconds(10));
-        try
-        {
-            if (isPut)
-            {
-                await kv.PutAsync(Data.Put(key, round), deadline: deadline);
-            }
-            else if ((await kv.RangeAsync(new RangeRequest { Key = Dataset.Key(key) }, deadline: deadline)).Count != 1)
-            {
-                Interlocked.Increment(ref _failures);
-            }
-
-            _samples.Enqueue((round, isPut ? "put" : "get", new Window(start, Now())));
-        }
-        catch (RpcException)
-        {
-            Interlocked.Increment(ref _failures);
-        }
-    }
-
     private bool Print(string version)
     {
         List<Window> compacting = [.. _compactions, .. _checkpoints.Where(window => _compactions.Any(window.Overlaps))];
-        var byPhase = _samples.ToLookup(sample => (PhaseOf(sample.Time), sample.Kind));
+        var byPhase = Load.Samples.ToLookup(sample => (PhaseOf(sample.Time), sample.Kind));
         var report = new Report("background", _keep);
         report.Line("# Latency during background work");
         report.Line();
@@ -214,9 +165,10 @@ internal sealed class Background(CheckContext context) : ICheck
             $"- Compactions: {Describe(_compactions)}; the nodes created {created} segments and deleted {deleted}.");
         report.Line($"- Backups: {Describe(_backups)}.");
         report.Line($"- Processors busy under the load alone: {_busyShares.Average():P0} (limit {BusyMax:P0}).");
-        report.Line($"- Failed requests: {_failures}.");
+        report.Line($"- Failed requests: {_failures + Load.Failures}.");
         report.End();
-        return areMet && _failures == 0 && created > 0 && deleted > 0 && _busyShares.Average() <= BusyMax;
+        return areMet && _failures + Load.Failures == 0 && created > 0 && deleted > 0
+            && _busyShares.Average() <= BusyMax;
 
         string PhaseOf(Window time) => compacting.Any(time.Overlaps) ? "compaction"
             : _backups.Any(time.Overlaps) ? "backup"
@@ -239,20 +191,4 @@ internal sealed class Background(CheckContext context) : ICheck
 
     private static string Describe(List<Window> windows) =>
         windows.Count == 0 ? "none" : $"{windows.Count}, median {windows.Median(window => window.Milliseconds):N0} ms";
-
-    private static double Percentile(IEnumerable<(int Round, string Kind, Window Time)> some, double share)
-    {
-        var sorted = some.Select(sample => sample.Time.Milliseconds).Order().ToList();
-        return sorted.Count == 0 ? double.NaN : sorted[(int)Math.Ceiling(sorted.Count * share) - 1];
-    }
-
-    /// <summary>A time span, in seconds since the run started.</summary>
-    private readonly record struct Window(double Start, double End)
-    {
-        public double Milliseconds => (End - Start) * 1000;
-
-        public bool Overlaps(Window other) => Start <= other.End && other.Start <= End;
-
-        public Window Widen(double margin) => new(Start - margin, End + margin);
-    }
 }

@@ -101,6 +101,7 @@ internal sealed class Deployment : IAsyncDisposable
         [
             "--peer-cert-allowed-cn", "quorate-node", "--quota-backend-bytes", $"{QuotaBytes}",
             "--backup-dir", BackupUrl, "--backup-interval", $"{BackupInterval.TotalSeconds}s", "--backup-keep", "3",
+            "--backup-changes-interval", "2s",
             "--enable-distributed-tracing", "--distributed-tracing-address", $"{TraceHost}:{Traces.Port}",
             "--distributed-tracing-sampling-rate", "100000", .. settings.Flags,
         ];

@@ -256,17 +256,19 @@ internal sealed class Soak(CheckContext context) : ICheck
 
         var restored = context.NewCluster(nodes: 1, "restored", portOffset: 120, certificates: deployment.Certificates);
         var node = restored.Nodes[0];
+        var merged = Path.Combine(context.Folder, "merged.db");
+        var merge = await deployment.RunAsync("snapshot", "merge", backups[^1], merged);
         await deployment.RunAsync(
-            "snapshot", "restore", backups[^1], "--name", node.Name, "--data-dir", node.Data,
+            "snapshot", "restore", merged, "--name", node.Name, "--data-dir", node.Data,
             "--initial-cluster", $"{node.Name}={node.PeerUrl}");
         await restored.StartAllAsync();
 
-        var revision = long.Parse(backups[^1].Split("-r")[^1][..^".db".Length]);
+        var revision = long.Parse(merge.Split(" at revision ")[1].Split(';')[0]);
         await using var client = deployment.NewAdminClient(node.Url);
         await Task.WhenAll(tenants.Select(tenant => tenant.VerifyAsync("the restored backup", client, revision)));
         _timeline.Require(
             (await client.Policies.ListAsync()).Users.Count == tenants.Length, "The restored backup lacks policies.");
-        Summarize($"Restored the last backup, of revision {revision:N0}.");
+        Summarize($"Restored the last backup and its changes, at revision {revision:N0}.");
     }
 
     private void Summarize(string line)

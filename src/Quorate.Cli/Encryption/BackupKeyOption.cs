@@ -20,6 +20,8 @@ internal sealed class BackupKeyOption : Option<string>
 
     public static BackupKeyOption ForWriting() => new("Encrypt with this key; a file's name must end in .gpg.");
 
+    public static BackupKeyOption ForMerging() => new("Decrypt with this key, and encrypt OUTPUT, which ends in .gpg.");
+
     /// <summary>Whether the environment names a key, so that a suggested file name must end in <c>.gpg</c>.</summary>
     public static bool HasVariable(CliContext context) => ReadVariable(context).Length > 0;
 

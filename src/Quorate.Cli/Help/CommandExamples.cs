@@ -136,6 +136,7 @@ internal static class CommandExamples
         new("snapshot status example.db", "Check that a backup is intact"),
         new("snapshot save example.db --with-members", "Also save the member list"),
         new("snapshot members example.db", "Print that list for --initial-cluster"),
+        new("snapshot merge example.db example-merged.db", "Add the changes of a continuous backup"),
         new("snapshot restore example.db --data-dir example.quorate", "Create a data directory for a single node"),
         new("make-mirror standby.example:2379 --prefix example/ --verify", "Compare a prefix on two clusters"),
         new("make-mirror standby.example:2379 --prefix example/", "Mirror that prefix"),

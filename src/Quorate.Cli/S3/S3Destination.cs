@@ -5,11 +5,14 @@ using ListedObject = (string Name, long Bytes, System.DateTimeOffset ModifiedAt)
 namespace Quorate.Cli.S3;
 
 /// <summary>Backups directly under a prefix in an S3 bucket. It connects on first use.</summary>
-internal sealed class S3Destination(S3Url folder, S3Settings settings) : IBackupDestination
+/// <param name="folder">The prefix.</param>
+/// <param name="settings">How to reach the bucket.</param>
+/// <param name="shared">For a changes folder, the connection of the destination that it is in.</param>
+internal sealed class S3Destination(S3Url folder, S3Settings settings, S3Connection? shared = null) : IBackupDestination
 {
     private const int PagesMax = 2000;
 
-    private readonly S3Connection _s3 = new(settings);
+    private readonly S3Connection _s3 = shared ?? new(settings);
     private readonly string _prefix = folder.Child("").Key;
 
     /// <summary>Verifies the backups.</summary>
@@ -18,6 +21,10 @@ internal sealed class S3Destination(S3Url folder, S3Settings settings) : IBackup
     public bool IsShared => true;
 
     public string PathOf(string name) => folder.Child(name).ToString();
+
+    public IBackupDestination ChangesOf(string backup) => Child(ChangesName.FolderOf(backup));
+
+    public S3Destination Child(string name) => new(folder.Child(name), settings, _s3) { Content = Content };
 
     IReadOnlyList<StoredFile> IBackupDestination.List(CancellationToken cancellationToken) =>
         [.. List(cancellationToken).Select(static file => new StoredFile(file.Name, file.Bytes, file.ModifiedAt))];
@@ -46,7 +53,9 @@ internal sealed class S3Destination(S3Url folder, S3Settings settings) : IBackup
 
     public long Save(string name, Action<Stream> write, Func<long> expectedBytes, CancellationToken cancellationToken)
     {
-        using var upload = new S3Upload(_s3, folder.Child(name), settings.KmsKeyId, expectedBytes, cancellationToken);
+        using var upload = new S3Upload(
+            _s3, folder.Child(name), settings.KmsKeyId, expectedBytes, isOftenSmall: shared is not null,
+            cancellationToken);
         write(upload);
         var unconfirmed = upload.Complete();
         try

@@ -5,12 +5,17 @@ using Quorate.Server;
 
 namespace Quorate.Cli.S3;
 
-/// <summary>A multipart upload that holds one part in memory. Disposing it aborts it, unless it is complete.</summary>
+/// <summary>
+/// A multipart upload that holds one part in memory. Disposing it aborts it, unless it is complete. With
+/// <c>isOftenSmall</c>, the buffer starts small, and a file that fits in one part is sent in a single request.
+/// </summary>
 internal sealed class S3Upload(
-    S3Connection s3, S3Url url, string? kmsKeyId, Func<long> expectedBytes, CancellationToken cancellationToken)
+    S3Connection s3, S3Url url, string? kmsKeyId, Func<long> expectedBytes, bool isOftenSmall,
+    CancellationToken cancellationToken)
     : SequentialStream(FileAccess.Write)
 {
     private const int PartsMax = 10_000;
+    private const int SmallBytes = 64 << 10;
     private const int PartBytesMin = 8 << 20;
     private const int PartBytesMax = 1 << 30;
 
@@ -18,7 +23,7 @@ internal sealed class S3Upload(
 
     private readonly List<PartETag> _parts = [];
     private readonly IncrementalHash _digest = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
-    private byte[] _part = GC.AllocateUninitializedArray<byte>(PartBytesMin);
+    private byte[] _part = GC.AllocateUninitializedArray<byte>(isOftenSmall ? SmallBytes : PartBytesMin);
     private int _filled;
     private string? _id;
 
@@ -35,6 +40,11 @@ internal sealed class S3Upload(
     {
         while (!buffer.IsEmpty)
         {
+            if (_filled == _part.Length && _filled < PartBytesMin)
+            {
+                Array.Resize(ref _part, 2 * _filled);
+            }
+
             if (_filled == PartBytesMin && _parts.Count == 0)
             {
                 // R2 requires parts of equal size, so choose it once. A tenth of the parts are spare, because gzip
@@ -60,6 +70,15 @@ internal sealed class S3Upload(
     /// </summary>
     public AwsException? Complete()
     {
+        if (isOftenSmall && _parts.Count == 0)
+        {
+            s3.Call(
+                $"upload {url}", (client, token) => client.PutObjectAsync(ObjectRequest(), token),
+                AwsHttp.TransferTimeout, cancellationToken);
+            OnSent();
+            return null;
+        }
+
         SendPart();
         try
         {
@@ -118,9 +137,29 @@ internal sealed class S3Upload(
                 AwsException.Require((await client.UploadPartAsync(PartRequest(number), token)).ETag, "ETag"),
             AwsHttp.TransferTimeout, cancellationToken);
         _parts.Add(new PartETag(number, etag));
+        OnSent();
+    }
+
+    private void OnSent()
+    {
         _digest.AppendData(_part, 0, _filled);
         (SentBytes, _filled) = (SentBytes + _filled, 0);
     }
+
+    private string ComputeMd5() => Convert.ToBase64String(MD5.HashData(_part.AsSpan(0, _filled)));
+
+    // The last two settings are explained in PartRequest.
+    private PutObjectRequest ObjectRequest() => new()
+    {
+        BucketName = url.Bucket,
+        Key = url.Key,
+        ServerSideEncryptionMethod = kmsKeyId is null ? null : ServerSideEncryptionMethod.AWSKMS,
+        ServerSideEncryptionKeyManagementServiceKeyId = kmsKeyId,
+        InputStream = new MemoryStream(_part, 0, _filled, writable: false),
+        MD5Digest = ComputeMd5(),
+        UseChunkEncoding = false,
+        DisableDefaultChecksumValidation = true,
+    };
 
     private InitiateMultipartUploadRequest StartRequest() => new()
     {
@@ -138,7 +177,7 @@ internal sealed class S3Upload(
         PartNumber = number,
         PartSize = _filled,
         InputStream = new MemoryStream(_part, 0, _filled, writable: false),
-        MD5Digest = Convert.ToBase64String(MD5.HashData(_part.AsSpan(0, _filled))),
+        MD5Digest = ComputeMd5(),
 
         // Disable S3's signed chunk encoding, which R2 lacks.
         UseChunkEncoding = false,

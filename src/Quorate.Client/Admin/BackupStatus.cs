@@ -15,13 +15,16 @@ public sealed class BackupStatus
     /// <summary>The last good backup; null if the node knows of none.</summary>
     public BackupDetails? Latest { get; init; }
 
+    /// <summary>The state of the continuous backup; null if it is off.</summary>
+    public BackupChanges? Changes { get; init; }
+
     /// <summary>The number of failed attempts since the node started.</summary>
     public long Failures { get; init; }
 
     /// <summary>Why the last attempt failed; null if it succeeded.</summary>
     public string? Error { get; init; }
 
-    /// <summary>Whether two scheduled backups in a row have been missed.</summary>
+    /// <summary>Whether two scheduled backups in a row were missed, or the changes are minutes late.</summary>
     public bool Overdue { get; init; }
 
     /// <summary>Whether the last attempt failed or backups are overdue.</summary>

@@ -115,7 +115,30 @@ public sealed record StateImport(
     internal void WriteSnapshot(StateMachine withoutValues, Action<ReadOnlySpan<byte>> write)
     {
         using var view = withoutValues.OpenView();
-        Encode(MetaRow.Of(view.Root), view.Root.Tables, FindKept(view), write);
+        Encode(MetaRow.Of(view.Root), view.Root.Tables, FindKept(view, VersionSet.All), write);
+    }
+
+    /// <summary>
+    /// Lists the versions of a view from <see cref="LoadWithoutValues"/>, with their values. That leaves out those of
+    /// <see cref="Versions"/> that compaction has removed.
+    /// </summary>
+    internal IEnumerable<KeyVersion> FindKept(ReadView view, VersionSet set)
+    {
+        // Both sequences are in revision order, so advance the full one to each version that the view has kept.
+        using var all = Versions.GetEnumerator();
+        foreach (var (kept, _) in view.ReadVersions(static (_, _) => false, set))
+        {
+            do
+            {
+                if (!all.MoveNext())
+                {
+                    throw new StateFormatException("The history changed while it was being read.");
+                }
+            }
+            while ((all.Current.Kv.ModRevision, all.Current.SubRevision) != (kept.Kv.ModRevision, kept.SubRevision));
+
+            yield return CheckSize(all.Current);
+        }
     }
 
     private void Encode(
@@ -199,24 +222,4 @@ public sealed record StateImport(
     private (ClockTable Clock, long LastStampMs) ReplayClock() => (Stamps ?? [])
         .Select(static one => Stamp.Read(one.Stamp.Span).UnixMs)
         .Aggregate((Clock: ClockTable.Empty, Ms: 0L), static (last, ms) => (last.Clock.Advance(last.Ms, ms), ms));
-
-    // Leaves out the versions that compaction has removed.
-    private IEnumerable<KeyVersion> FindKept(ReadView view)
-    {
-        // Both sequences are in revision order, so advance the full one to each version that the view has kept.
-        using var all = Versions.GetEnumerator();
-        foreach (var (kept, _) in view.ReadVersionLengths())
-        {
-            do
-            {
-                if (!all.MoveNext())
-                {
-                    throw new StateFormatException("The history changed while it was being read.");
-                }
-            }
-            while ((all.Current.Kv.ModRevision, all.Current.SubRevision) != (kept.Kv.ModRevision, kept.SubRevision));
-
-            yield return CheckSize(all.Current);
-        }
-    }
 }

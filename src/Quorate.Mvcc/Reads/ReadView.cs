@@ -280,9 +280,9 @@ public sealed class ReadView : IDisposable
     /// revision and sub-revision, and returns whether to read its value too.
     /// </summary>
     internal IEnumerable<(KeyVersion Version, int ValueLength)> ReadVersions(
-        Func<long, uint, bool> readsValue, VersionSet set = VersionSet.Uncompacted)
+        Func<long, uint, bool> readsValue, VersionSet set = VersionSet.Uncompacted, long firstRevision = 0)
     {
-        var scan = new RecordScan(WholeRoot().Records);
+        var scan = RecordScan.From(WholeRoot().Records, firstRevision);
         using var values = ValueReader.ForScan(Root.Segments);
         while (NextKept(ref scan, values, readsValue, set) is { } version)
         {

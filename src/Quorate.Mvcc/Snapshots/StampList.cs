@@ -15,14 +15,14 @@ internal static class StampList
     /// <summary>
     /// Lists the time and author of each revision that still has a key version in the store, oldest first.
     /// </summary>
-    public static IEnumerable<SavedStamp> Read(ReadView view)
+    public static IEnumerable<SavedStamp> Read(ReadView view, long firstRevision = 0)
     {
         if (view.Scope is not null)
         {
             throw new OutOfScopeException();
         }
 
-        var scan = new RecordScan(view.Root.Records);
+        var scan = RecordScan.From(view.Root.Records, firstRevision);
         while (Next(view.Root, ref scan) is { } stamp)
         {
             yield return stamp;

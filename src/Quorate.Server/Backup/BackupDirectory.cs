@@ -13,6 +13,11 @@ internal sealed class BackupDirectory(string path, BackupContent content) : IBac
 
     public bool IsShared => false;
 
+    // A changes folder is created for its first file.
+    private bool IsChanges { get; init; }
+
+    private bool IsAbsentChanges => IsChanges && !Directory.Exists(path);
+
     /// <summary>Validates the path, and tries to create the directory.</summary>
     /// <param name="path">The directory.</param>
     /// <param name="dataDirectory">The node's data directory, which must not contain it.</param>
@@ -62,8 +67,25 @@ internal sealed class BackupDirectory(string path, BackupContent content) : IBac
         }
     }
 
+    public IBackupDestination ChangesOf(string backup) =>
+        new BackupDirectory(PathOf(ChangesName.FolderOf(backup)), content) { IsChanges = true };
+
+    public void RemoveIfEmpty()
+    {
+        DeleteUnfinished(static name => ChangesName.Parse(name) is not null, CancellationToken.None);
+        if (Directory.Exists(path) && !Directory.EnumerateFileSystemEntries(path).Any())
+        {
+            Directory.Delete(path);
+        }
+    }
+
     public IReadOnlyList<StoredFile> List(CancellationToken cancellationToken)
     {
+        if (IsAbsentChanges)
+        {
+            return [];
+        }
+
         // A directory that disappears later is not created again, because its share may have been unmounted.
         if (_mustCreate)
         {
@@ -82,6 +104,11 @@ internal sealed class BackupDirectory(string path, BackupContent content) : IBac
 
     public long Save(string name, Action<Stream> write, Func<long> expectedBytes, CancellationToken cancellationToken)
     {
+        if (IsAbsentChanges)
+        {
+            CreateChanges();
+        }
+
         var partial = PathOf($".{name}{PartialSuffix}");
         try
         {
@@ -104,9 +131,9 @@ internal sealed class BackupDirectory(string path, BackupContent content) : IBac
 
     public void DeleteUnfinished(Func<string, bool> isAbandoned, CancellationToken cancellationToken)
     {
-        foreach (var file in new DirectoryInfo(path).GetFiles($".quorate-*{PartialSuffix}"))
+        foreach (var file in IsAbsentChanges ? [] : new DirectoryInfo(path).GetFiles($".?*{PartialSuffix}"))
         {
-            if (isAbandoned(file.Name[1..^PartialSuffix.Length]))
+            if (isAbandoned(file.Name[..^PartialSuffix.Length].TrimStart('.')))
             {
                 file.Delete();
             }
@@ -130,11 +157,23 @@ internal sealed class BackupDirectory(string path, BackupContent content) : IBac
         DiskSync.File(file);
     }
 
+    // The parent is not created, because its share may have been unmounted.
+    private void CreateChanges()
+    {
+        var parent = Path.GetDirectoryName(path);
+        if (!Directory.Exists(parent))
+        {
+            throw new DirectoryNotFoundException($"{parent} does not exist");
+        }
+
+        new RealFileSystem().CreateDirectory(path);
+    }
+
     private void VerifyFile(string location, string name, CancellationToken cancellationToken)
     {
         using var stored = File.OpenRead(location);
         content.Verify(name, stored, cancellationToken);
-        if (content.IsRaw(name))
+        if (content.IsRaw(name) && ChangesName.Parse(name) is not { IsBase: false })
         {
             // Opening the backup validates every page, which needs a file with random access.
             using var file = new RealFileSystem().Open(location, writable: false);

@@ -20,9 +20,12 @@ internal static class BackupExtras
 
     private static ReadOnlySpan<byte> VersionKey => "1"u8;
 
-    /// <summary>
-    /// Returns the additional buckets for a view, or none if etcd's buckets already hold all of its state.
-    /// </summary>
+    /// <summary>Whether a view has state that etcd's buckets cannot hold.</summary>
+    public static bool AreNeeded(ReadView view, IEnumerable<SavedStamp> stamps) =>
+        TablesOf(view).Any(static table => table.Rows > 0)
+        || (view.Root.FeatureLevel >= Stamp.FirstLevel && stamps.Any(static one => !one.Stamp.IsEmpty));
+
+    /// <summary>Returns the additional buckets for a view.</summary>
     /// <param name="view">The state.</param>
     /// <param name="revision">The backup's revision.</param>
     /// <param name="history">The entries of the compacted versions that only a retention policy keeps.</param>
@@ -32,13 +35,7 @@ internal static class BackupExtras
         ReadView view, Revision revision, IEnumerable<BoltEntry> history, IEnumerable<SavedStamp> stamps,
         CancellationToken cancellationToken)
     {
-        ReplicatedTable[] tables = [view.Root.Tables.Policies, CapFloors(view.Root.Tables, view.CompactRevision)];
         stamps = stamps.Where(static one => !one.Stamp.IsEmpty);
-        if (tables.All(static table => table.Rows == 0) && (view.Root.FeatureLevel < Stamp.FirstLevel || !stamps.Any()))
-        {
-            return [];
-        }
-
         byte[] origin =
             [.. BackupSchema.BigEndian(revision.Value), .. BackupSchema.BigEndian(view.CompactRevision.Value)];
         return
@@ -48,9 +45,11 @@ internal static class BackupExtras
             new(Leases, view.Leases.Leases.OrderBy(static lease => (ulong)lease.Id).Select(static lease =>
                 new BoltEntry(BackupSchema.BigEndian(lease.Id), BackupSchema.BigEndian(lease.GrantRevision)))),
             new(Stamps, stamps.Chunk(StampsPerEntry).Select(run => EncodeStamps(run, cancellationToken))),
-            .. tables.Select(static table => new BoltBucket(BucketOf(table), EncodeRows(table))),
+            .. TablesOf(view).Select(BucketOf),
         ];
     }
+
+    public static BoltBucket BucketOf(ReplicatedTable table) => new(NameOf(table), EncodeRows(table));
 
     /// <summary>
     /// Whether Quorate's additional buckets are outdated. That happens if etcd has run on a Quorate backup and has
@@ -64,7 +63,7 @@ internal static class BackupExtras
 
     /// <exception cref="StateFormatException">A row is invalid.</exception>
     public static T DecodeTable<T>(T empty, Func<string, IEnumerable<BoltEntry>> entriesOf)
-        where T : ReplicatedTable => entriesOf(BucketOf(empty))
+        where T : ReplicatedTable => entriesOf(NameOf(empty))
         .Aggregate(empty, static (table, entry) => (T)table.WithRow(entry.Value.Span, StateLimits.Default));
 
     /// <summary>Sets each lease's grant revision from the backup.</summary>
@@ -91,7 +90,9 @@ internal static class BackupExtras
     /// Decodes each revision's time and author. Times are adjusted so that they never decrease, because a salvaged data
     /// directory may have them out of order.
     /// </summary>
-    public static IEnumerable<SavedStamp> DecodeStamps(IEnumerable<BoltEntry> entries)
+    /// <param name="entries">The bucket's entries.</param>
+    /// <param name="clock">Corrections that were made after some of the entries had been written.</param>
+    public static IEnumerable<SavedStamp> DecodeStamps(IEnumerable<BoltEntry> entries, ClockTable clock)
     {
         var (last, unixMs) = (0L, 0L);
         foreach (var entry in entries)
@@ -105,7 +106,7 @@ internal static class BackupExtras
                     throw new InvalidDataException($"the time and author after revision {last} are damaged");
                 }
 
-                (last, unixMs) = (revision, Math.Max(unixMs, stamp.UnixMs));
+                (last, unixMs) = (revision, Math.Max(unixMs, clock.Cap(revision, stamp.UnixMs)));
                 var changes = BinaryPrimitives.ReadUInt32BigEndian(rest.Span[sizeof(long)..]);
                 rest = rest[(StampOffset + stamp.Length)..];
                 yield return new SavedStamp(revision, changes, stamp.At(unixMs).ToBytes());
@@ -126,13 +127,16 @@ internal static class BackupExtras
         }
     }
 
+    private static ReplicatedTable[] TablesOf(ReadView view) =>
+        [view.Root.Tables.Policies, CapFloors(view.Root.Tables, view.CompactRevision)];
+
     // Returns the table of each key range's compact revision, with its timestamps corrected for clock jumps. They
     // cannot be corrected after a restore, because the backup omits the table of clock corrections.
     private static FloorTable CapFloors(ReplicatedTables tables, Revision compact) => tables.Floors.WithRanges(
         tables.Floors.Ranges.Select(range => range with { UnixMs = tables.Clock.Cap(range.Floor, range.UnixMs) }),
         tables.Floors.LastCompaction(compact), compact);
 
-    private static string BucketOf(ReplicatedTable table) => $"{Origin}-{table.Name}";
+    private static string NameOf(ReplicatedTable table) => $"{Origin}-{table.Name}";
 
     private static IEnumerable<BoltEntry> EncodeRows(ReplicatedTable table)
     {

@@ -29,6 +29,10 @@ internal sealed class BackupHistory(IEnumerable<SavedBackup> backups)
         .Except(LastOfEachPeriod(days: 1).TakeLast(daily))
         .Except(LastOfEachPeriod(days: 7).TakeLast(weekly));
 
+    /// <summary>Whether another backup has the same changes folder, as the result of <c>gunzip -k</c> has.</summary>
+    public bool SharesChanges(SavedBackup backup) =>
+        _all.Any(other => other != backup && other.Name with { IsGzip = backup.Name.IsGzip } == backup.Name);
+
     public BackupHistory With(SavedBackup backup) => new([backup, .. _all]);
 
     public BackupHistory Without(SavedBackup backup) => new(_all.Where(other => other != backup));

@@ -20,13 +20,18 @@ internal sealed partial record BackupName(
     /// <summary>Parses the file name of a scheduled backup. Returns null if the name has another form.</summary>
     public static BackupName? Parse(string name) =>
         Pattern().Match(name) is { Success: true, Groups: var parts }
-        && DateTimeOffset.TryParseExact(parts[2].Value, TimeFormat, Plain, DateTimeStyles.AssumeUniversal, out var time)
+        && TryParseTime(parts[2].Value, out var time)
         && long.TryParse(parts[4].Value, Plain, out var revision)
             ? new BackupName(
                 new NodeId(Convert.ToUInt64(parts[1].Value, 16)),
                 parts[3].Success ? Convert.ToUInt32(parts[3].Value, 16) : null, time, revision, parts[6].Success,
                 parts[5].Success ? parts[5].Value : null)
             : null;
+
+    public static bool TryParseTime(string text, out DateTimeOffset time) =>
+        DateTimeOffset.TryParseExact(text, TimeFormat, Plain, DateTimeStyles.AssumeUniversal, out time);
+
+    public static string FormatTime(DateTimeOffset time) => time.UtcDateTime.ToString(TimeFormat, Plain);
 
     /// <summary>
     /// Whether the given member wrote this backup from the given data directory. The random directory id is needed
@@ -35,7 +40,7 @@ internal sealed partial record BackupName(
     public bool IsFrom(NodeId member, UInt128 directory) => Member == member && Directory == (uint)directory;
 
     public override string ToString() =>
-        $"quorate-{Member.Value:x16}-{TakenAt.UtcDateTime.ToString(TimeFormat, Plain)}"
+        $"quorate-{Member.Value:x16}-{FormatTime(TakenAt)}"
         + $"{(Directory is null ? "" : $"-{Directory:x8}")}-r{Revision}"
         + $"{(KeyId is null ? "" : $"-k{KeyId}")}.db{(IsGzip ? ".gz" : "")}{(KeyId is null ? "" : ".gpg")}";
 

@@ -8,6 +8,15 @@ using SavedLease = Quorate.Protocol.SavedLease;
 
 namespace Quorate.Server;
 
+/// <summary>The history for a backup, which a salvage or a merge does not take from a view.</summary>
+/// <param name="Revision">The backup's revision.</param>
+/// <param name="AppliedIndex">The index of the last log entry.</param>
+/// <param name="Read">Returns a set's versions, oldest first, each with the length of its value.</param>
+/// <param name="Stamps">The time and author of each revision.</param>
+internal sealed record BackupSource(
+    Revision Revision, ulong AppliedIndex, Func<VersionSet, IEnumerable<(KeyVersion, int)>> Read,
+    IEnumerable<SavedStamp> Stamps);
+
 /// <summary>
 /// The layout of the state in the buckets of etcd's snapshot file; see docs/format/backup.md. A revision key is the
 /// revision, '_', the sub-revision, and 't' for a deletion. Both numbers are 64-bit big-endian.
@@ -18,6 +27,7 @@ internal static class BackupSchema
     public const string Leases = "lease";
     public const string Meta = "meta";
 
+    public const string AppliedIndex = "consistent_index";
     public const string FinishedCompaction = "finishedCompactRev";
     public const string ScheduledCompaction = "scheduledCompactRev";
 
@@ -35,27 +45,33 @@ internal static class BackupSchema
     /// Whether to replace the values with placeholders of the same length, which avoids reading them from disk.
     /// </param>
     /// <param name="cancellationToken">Ends the enumerations.</param>
-    public static BoltBucket[] BucketsOf(ReadView view, bool isOutline, CancellationToken cancellationToken) =>
-        BucketsOf(
-            view, view.Revision, set => view.ReadVersions((_, _) => !isOutline, set), StampList.Read(view), isOutline,
-            cancellationToken);
+    public static BoltBucket[] BucketsOf(ReadView view, bool isOutline, CancellationToken cancellationToken)
+    {
+        var source = new BackupSource(
+            view.Revision, view.Applied.Index, set => view.ReadVersions((_, _) => !isOutline, set),
+            StampList.Read(view));
+        return BucketsOf(view, source, isOutline, cancellationToken);
+    }
 
-    /// <summary>
-    /// Converts a view of the store to etcd's buckets, but takes the revision and the key history from the arguments
-    /// instead of from the view.
-    /// </summary>
+    /// <summary>Like the other overload, but takes only the tables from the view.</summary>
     public static BoltBucket[] BucketsOf(
-        ReadView view, Revision revision, Func<VersionSet, IEnumerable<(KeyVersion, int)>> history,
-        IEnumerable<SavedStamp> stamps, bool isOutline, CancellationToken cancellationToken) =>
+        ReadView view, BackupSource source, bool isOutline, CancellationToken cancellationToken)
+    {
+        var keys = KeysOf(new(view.Root.BumpMarker), source.Read(VersionSet.Uncompacted), isOutline, cancellationToken);
+        var retained = KeysOf(Revision.None, source.Read(VersionSet.Retained), isOutline, cancellationToken);
+        var extras = BackupExtras.AreNeeded(view, source.Stamps)
+            ? BackupExtras.BucketsOf(view, source.Revision, retained, source.Stamps, cancellationToken)
+            : [];
+        return [new(Keys, keys), .. TablesOf(view, source.AppliedIndex), .. extras];
+    }
+
+    /// <summary>Returns etcd's buckets other than <see cref="Keys"/>.</summary>
+    public static BoltBucket[] TablesOf(ReadView view, ulong appliedIndex) =>
     [
-        new(Keys, KeysOf(new(view.Root.BumpMarker), history(VersionSet.Uncompacted), isOutline, cancellationToken)),
         new(Leases, view.Leases.Leases.OrderBy(static lease => (ulong)lease.Id).Select(Encode)),
-        new(Meta, MetaOf(view)),
+        new(Meta, MetaOf(view, appliedIndex)),
         .. BackupAuth.BucketsOf(view.Auth),
         .. EmptyBuckets.Select(static name => new BoltBucket(name, [])),
-        .. BackupExtras.BucketsOf(
-            view, revision, KeysOf(Revision.None, history(VersionSet.Retained), isOutline, cancellationToken),
-            stamps, cancellationToken),
     ];
 
     /// <exception cref="InvalidDataException">The bytes are not a revision key.</exception>
@@ -113,7 +129,8 @@ internal static class BackupSchema
         }
     }
 
-    private static IEnumerable<BoltEntry> KeysOf(
+    /// <summary>Encodes versions for the key bucket, with the bump marker if it is not <c>None</c>.</summary>
+    public static IEnumerable<BoltEntry> KeysOf(
         Revision marker, IEnumerable<(KeyVersion, int)> history, bool isOutline, CancellationToken cancellationToken)
     {
         var isMarkerDue = marker.Value > 0;
@@ -146,9 +163,9 @@ internal static class BackupSchema
 
     // The storage version is omitted, so that every etcd release accepts the file. etcd rejects a version later than
     // its own.
-    private static IEnumerable<BoltEntry> MetaOf(ReadView view)
+    private static IEnumerable<BoltEntry> MetaOf(ReadView view, ulong appliedIndex)
     {
-        yield return new BoltEntry("consistent_index"u8.ToArray(), BigEndian((long)view.Applied.Index));
+        yield return new BoltEntry(Encoding.ASCII.GetBytes(AppliedIndex), BigEndian((long)appliedIndex));
         if (view.CompactRevision != Revision.NeverCompacted)
         {
             var revision = EncodeRevision(view.CompactRevision, sub: 0);

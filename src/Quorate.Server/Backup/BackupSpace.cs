@@ -15,6 +15,9 @@ internal sealed class BackupSpace(string path, string dataDirectory, long reserv
     private const long HeadroomBytesMax = 2L << 30;
     private const long ToleranceBytes = 1 << 20;
 
+    /// <summary>Returns the size of a backup's changes folder, which is deleted with it.</summary>
+    public Func<SavedBackup, long> MeasureChanges { get; init; } = static _ => 0;
+
     /// <summary>Returns the oldest backups to delete so that a new one of this size fits.</summary>
     /// <exception cref="IOException">Deleting all that may be deleted would not be enough.</exception>
     public IReadOnlyList<SavedBackup> PlanFor(long bytes, BackupHistory history)
@@ -25,7 +28,7 @@ internal sealed class BackupSpace(string path, string dataDirectory, long reserv
         }
 
         var victims = isDataDisk ? Oldest(history, floor + bytes - free) : [];
-        return free + victims.Sum(static backup => backup.Bytes) >= floor + bytes
+        return free + victims.Sum(SizeOf) >= floor + bytes
             ? victims
             : throw new IOException(
                 $"{path} has {free >> 20} MiB free, but the backup needs {(bytes >> 20) + 1} MiB more and must leave "
@@ -39,13 +42,15 @@ internal sealed class BackupSpace(string path, string dataDirectory, long reserv
     public IReadOnlyList<SavedBackup> PlanForData(BackupHistory history) =>
         Measure() is (var free, var floor, IsDataDisk: true) ? Oldest(history, floor - free) : [];
 
-    private static List<SavedBackup> Oldest(BackupHistory history, long bytes)
+    private long SizeOf(SavedBackup backup) => backup.Bytes + MeasureChanges(backup);
+
+    private List<SavedBackup> Oldest(BackupHistory history, long bytes)
     {
         var victims = new List<SavedBackup>();
         foreach (var backup in history.Superseded.TakeWhile(_ => bytes > 0))
         {
             victims.Add(backup);
-            bytes -= backup.Bytes;
+            bytes -= SizeOf(backup);
         }
 
         return victims;

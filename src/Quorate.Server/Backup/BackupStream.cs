@@ -19,17 +19,42 @@ internal static class BackupStream
     public static IEnumerable<(byte[] Bytes, long Remaining)> Of(ReadView view, CancellationToken cancellationToken) =>
         Of(isOutline => BackupSchema.BucketsOf(view, isOutline, cancellationToken));
 
+    /// <summary>Returns the increment that continues a file of the revision <paramref name="after"/>.</summary>
+    public static IEnumerable<(byte[] Bytes, long Remaining)> Of(
+        ReadView view, IncrementParent parent, Revision after, CancellationToken cancellationToken) =>
+        Of(isOutline => IncrementFile.BucketsOf(view, parent, after, isOutline, cancellationToken));
+
+    /// <summary>Returns the backup of an imported state. It holds the state's keys in memory, but no values.</summary>
+    /// <exception cref="StateFormatException">The state violates an invariant of the store.</exception>
+    public static IEnumerable<(byte[] Bytes, long Remaining)> Of(
+        StateImport state, ulong appliedIndex, CancellationToken cancellationToken)
+    {
+        using var machine = state.LoadWithoutValues();
+        using var view = machine.OpenView();
+        var source = new BackupSource(
+            view.Revision, appliedIndex,
+            set => state.FindKept(view, set).Select(static version => (version, version.Kv.Value.Length)),
+            StampList.Read(view));
+        foreach (var piece in Of(isOutline => BackupSchema.BucketsOf(view, source, isOutline, cancellationToken)))
+        {
+            yield return piece;
+        }
+    }
+
     /// <summary>Writes the backup of a salvaged data directory, given a view of its state.</summary>
     public static void Write(Stream target, ReadView view, SalvagedState state, bool keepsUncertain)
     {
         var revision = state.ReadHistory(keepsUncertain, isOutline: true, VersionSet.Uncompacted)
             .Select(static one => one.Version.Kv.ModRevision).Concat([Revision.Empty, view.CompactRevision]).Max();
         foreach (var (bytes, _) in Of(isOutline => BackupSchema.BucketsOf(
-            view, revision, set => state.ReadHistory(keepsUncertain, isOutline, set), state.ReadStamps(keepsUncertain),
-            isOutline, CancellationToken.None)))
+            view, SourceOf(isOutline), isOutline, CancellationToken.None)))
         {
             target.Write(bytes);
         }
+
+        BackupSource SourceOf(bool isOutline) => new(
+            revision, view.Applied.Index, set => state.ReadHistory(keepsUncertain, isOutline, set),
+            state.ReadStamps(keepsUncertain));
     }
 
     // buckets(false) returns the bbolt buckets to write. buckets(true) returns placeholders with the same entry

@@ -20,6 +20,17 @@ internal interface IBackupDestination : IDisposable
     {
     }
 
+    /// <summary>
+    /// Returns a backup's changes folder, which is empty until a file is saved in it. It shares this destination's
+    /// connection, so it must not be disposed.
+    /// </summary>
+    IBackupDestination ChangesOf(string backup);
+
+    /// <summary>Removes what is left of a changes folder whose files have been deleted.</summary>
+    void RemoveIfEmpty()
+    {
+    }
+
     IReadOnlyList<StoredFile> List(CancellationToken cancellationToken);
 
     /// <summary>

@@ -9,6 +9,12 @@ public sealed record BackupOptions
     /// <summary>Gets the time between two backups. The default is one hour.</summary>
     public TimeSpan Interval { get; init; } = TimeSpan.FromHours(1);
 
+    /// <summary>
+    /// Gets how often the node saves the changes since its last backup, for <c>quorate snapshot merge</c>. The default
+    /// is zero, which saves none.
+    /// </summary>
+    public TimeSpan ChangesInterval { get; init; }
+
     /// <summary>Gets how many of its backups the node keeps. The default is 24.</summary>
     public int Keep { get; init; } = 24;
 
@@ -51,9 +57,19 @@ public sealed record BackupOptions
                 + "`quorate snapshot save s3://BUCKET/NAME.db`";
         }
 
-        if (Interval < TimeSpan.FromSeconds(1) || Interval > TimeSpan.FromDays(31))
+        if (!IsValidInterval(Interval))
         {
             yield return "--backup-interval must be from 1s to 31d";
+        }
+
+        if (ChangesInterval != TimeSpan.Zero && !IsValidInterval(ChangesInterval))
+        {
+            yield return "--backup-changes-interval must be from 1s to 31d, or 0 to save no changes";
+        }
+
+        if (ChangesInterval != TimeSpan.Zero && Directory is null)
+        {
+            yield return "--backup-changes-interval needs --backup-dir";
         }
 
         if (Keep < 1)
@@ -66,4 +82,7 @@ public sealed record BackupOptions
             yield return $"--backup-keep-{(KeepDaily < 0 ? "daily" : "weekly")} must not be negative";
         }
     }
+
+    private static bool IsValidInterval(TimeSpan interval) =>
+        interval >= TimeSpan.FromSeconds(1) && interval <= TimeSpan.FromDays(31);
 }

@@ -24,6 +24,7 @@ import { onEvent } from './stream.js';
  * @property {string[]} warnings
  * @property {{files: number, latest: string} | null} damaged
  * @property {{destination: string, error: string | null, overdue: boolean,
+ *   changes?: {ageSeconds: number | null, revision: number | null} | null,
  *   latest: {ageSeconds: number, revision: number, bytes: number} | null} | null} [backup]
  * @property {boolean} changing
  * @property {boolean} noSpace

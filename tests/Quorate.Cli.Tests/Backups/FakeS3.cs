@@ -92,7 +92,15 @@ internal sealed class FakeS3 : IAsyncDisposable
                 Uploads[key] = [];
                 return response.WriteAsync("<Result><UploadId>1</UploadId></Result>");
             case "PUT" when http.Request.Headers.ContentMD5 == Convert.ToBase64String(MD5.HashData(body)):
-                Uploads[key][int.Parse(query["partNumber"]!)] = body;
+                if (query.ContainsKey("partNumber"))
+                {
+                    Uploads[key][int.Parse(query["partNumber"]!)] = body;
+                }
+                else
+                {
+                    Objects[key] = body;
+                }
+
                 response.Headers.ETag = $"\"{Convert.ToHexStringLower(MD5.HashData(body))}\"";
                 return Task.CompletedTask;
             case "POST" when Uploads.TryRemove(key, out var parts):

@@ -19,14 +19,16 @@ internal static class Caller
             add?.Invoke(services);
         });
 
-    public static async ValueTask<Stream> ConnectAsync(
-        SocketsHttpConnectionContext context, CancellationToken cancellationToken)
+    public static ValueTask<Stream> ConnectAsync(
+        SocketsHttpConnectionContext context, CancellationToken cancellationToken) => ConnectAsync(
+        new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true }, context.DnsEndPoint, cancellationToken);
+
+    public static async ValueTask<Stream> ConnectAsync(Socket socket, DnsEndPoint to, CancellationToken token)
     {
-        var address = IPAddress.TryParse(context.DnsEndPoint.Host, out var parsed) && IPAddress.IsLoopback(parsed)
+        var address = IPAddress.TryParse(to.Host, out var parsed) && IPAddress.IsLoopback(parsed)
             ? parsed
             : throw new SocketException((int)SocketError.HostNotFound);
-        var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
-        await socket.ConnectAsync(address, context.DnsEndPoint.Port, cancellationToken);
+        await socket.ConnectAsync(address, to.Port, token);
         return new NetworkStream(socket, ownsSocket: true);
     }
 

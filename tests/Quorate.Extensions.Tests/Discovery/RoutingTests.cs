@@ -469,6 +469,8 @@ public sealed class RoutingTests(OneNode node) : IClassFixture<OneNode>, IAsyncL
         string[] paths = ["", "", "redirect", "redirect-to-dead", "drop"];
         List<(string Service, string Query, bool IsPost, bool IsSettled)> sent = [];
         var succeeded = 0;
+        var connections = new CallerConnections();
+        await using var caller = await StartCallerAsync(connections.AddTo);
 
         for (var step = 0; step < 30; step++)
         {
@@ -476,9 +478,10 @@ public sealed class RoutingTests(OneNode node) : IClassFixture<OneNode>, IAsyncL
             var slot = random.Next(ports.Length);
             await (instances[slot] is not { } old ? Task.CompletedTask
                 : random.Next(2) == 0 ? old.CrashAsync() : old.App.StopAsync());
+            connections.Close(ports[slot]);
             instances[slot] = random.Next(4) == 0 ? null : await _fleet.StartAsync(ports[slot], NextService());
             await racing;
-            await _caller.CatchUpAsync();
+            await caller.CatchUpAsync();
             _clock.AdjustTime(_clock.GetUtcNow().AddSeconds(random.Next(8)));
             succeeded += (await SendAsync(isSettled: true)).Count(static response => response is not null);
         }
@@ -494,7 +497,7 @@ public sealed class RoutingTests(OneNode node) : IClassFixture<OneNode>, IAsyncL
         {
             var (service, query, isPost) = (NextService(), $"?{sent.Count}", random.Next(3) > 0);
             sent.Add((service, query, isPost, isSettled));
-            return _caller.TrySendAsync(
+            return caller.TrySendAsync(
                 isPost ? HttpMethod.Post : HttpMethod.Get,
                 $"http://{service}/{paths[random.Next(paths.Length)]}{query}",
                 isPost && random.Next(2) == 0 ? "body" : null);

@@ -44,6 +44,38 @@ public sealed class BackupRetentionTests : IAsyncLifetime
         Assert.Contains(log.Lines, line => line.Contains(first) && line.Contains("--backup-keep-daily 0"));
     }
 
+    [Fact]
+    public void Changes_are_deleted_newest_first_in_steps_and_only_then_their_backup()
+    {
+        var catalog = NewCatalog(keep: 1);
+        Save(catalog, revision: 1, bytes: 1);
+        var changes = AddChanges(_destination.Files.Keys.Single(), count: 30);
+        var oldest = changes.Keys.First();
+
+        Save(catalog, revision: 2, bytes: 1);
+        Assert.Equal([1, 2], Revisions);
+        Assert.Equal((10, oldest), (changes.Count, changes.Keys.First()));
+        catalog.DeleteExpired();
+
+        Assert.Equal([2], Revisions);
+        Assert.Empty(changes);
+    }
+
+    [Fact]
+    public void Changes_stay_while_an_uncompressed_copy_of_their_backup_is_kept()
+    {
+        var catalog = NewCatalog(keep: 2);
+        Save(catalog, revision: 1, bytes: 1);
+        var backup = _destination.Files.Keys.Single();
+        _destination.Files[$"{backup}.gz"] = 1;
+        var changes = AddChanges(backup, count: 1);
+
+        Save(catalog, revision: 2, bytes: 1);
+
+        Assert.Equal([1, 2], Revisions);
+        Assert.Single(changes);
+    }
+
     // The test tracks which writes each backup holds. Every simulated restore produces the same member and cluster ids,
     // as happens when an operator repeats the same restore command.
     [Fact]
@@ -218,6 +250,17 @@ public sealed class BackupRetentionTests : IAsyncLifetime
         _destination, measure is null ? null : new BackupSpace("backups", "data", 5 * MiB, measure),
         new BackupOptions { Keep = keep }, NullLogger.Instance);
 
+    private SortedDictionary<string, long> AddChanges(string backup, int count)
+    {
+        var files = ((Destination)_destination.ChangesOf(backup)).Files;
+        for (var number = 1; number <= count; number++)
+        {
+            files[$"{new ChangesName(number, _now, new NodeId(1), 1, IsBase: false, IsGzip: false, KeyId: null)}"] = 1;
+        }
+
+        return files;
+    }
+
     private void Save(BackupCatalog catalog, long revision, long bytes)
     {
         (_now, _destination.NextBytes) = (_now.AddHours(1), bytes);
@@ -239,7 +282,15 @@ public sealed class BackupRetentionTests : IAsyncLifetime
 
         public bool IsShared { get; set; }
 
+        public Dictionary<string, Destination> Folders { get; } = [];
+
         public string PathOf(string name) => name;
+
+        public IBackupDestination ChangesOf(string backup)
+        {
+            Folders.TryAdd(ChangesName.FolderOf(backup), new Destination());
+            return Folders[ChangesName.FolderOf(backup)];
+        }
 
         public IReadOnlyList<StoredFile> List(CancellationToken cancellationToken)
         {

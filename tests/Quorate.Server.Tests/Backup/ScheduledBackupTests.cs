@@ -167,6 +167,8 @@ public sealed class ScheduledBackupTests : IAsyncLifetime
 
         public string PathOf(string name) => name;
 
+        public IBackupDestination ChangesOf(string backup) => this;
+
         public IReadOnlyList<StoredFile> List(CancellationToken cancellationToken)
         {
             cancellationToken.WaitHandle.WaitOne();

@@ -118,6 +118,8 @@ public sealed class ConfigurationTests
     [InlineData(""" "InitialCluster": "default=http://a:1", "Join": { "Targets": "b:1" } """, "used together")]
     [InlineData(""" "max-txn-ops": 5 """, "Did you mean Limits:TxnOperations?")]
     [InlineData(""" "Backup": { "Interval": "1ms" } """, "Backup:Interval must be from 1s")]
+    [InlineData(""" "Backup": { "ChangesInterval": "1ms" } """, "Backup:ChangesInterval must be from 1s")]
+    [InlineData(""" "Backup": { "ChangesInterval": "1s" } """, "Backup:ChangesInterval needs")]
     [InlineData(""" "Backup": { "KeyFile": "a" } """, "Unknown setting Quorate:Backup:KeyFile")]
     public void Error_names_the_invalid_setting(string json, string expected) =>
         Assert.Contains(expected, Assert.Throws<OptionsValidationException>(() => Bind($"{{{json}}}")).Message);

@@ -1,3 +1,6 @@
+using System.Net;
+using System.Text.Json.Nodes;
+
 namespace Quorate.TestKit;
 
 /// <summary>SeaweedFS on loopback with one bucket. Its S3 gateway is a separate process, which can be killed.</summary>
@@ -60,6 +63,20 @@ public sealed class S3Server(string folder, int firstPort) : IDisposable
     {
         using var response = await _http.PutAsync($"{UrlOf(4)}/buckets/{Bucket}/{key}", new StringContent(text));
         response.EnsureSuccessStatusCode();
+    }
+
+    /// <summary>Returns the size of each object in a folder of the bucket, by name.</summary>
+    public async Task<SortedDictionary<string, long>> ListAsync(string path)
+    {
+        using var request = new HttpRequestMessage(HttpMethod.Get, $"{UrlOf(4)}/buckets/{Bucket}/{path}/?limit=100000");
+        request.Headers.Add("Accept", "application/json");
+        using var response = await _http.SendAsync(request);
+        var listing = response.StatusCode == HttpStatusCode.NotFound
+            ? null
+            : JsonNode.Parse(await response.EnsureSuccessStatusCode().Content.ReadAsStringAsync());
+        var sizes = (listing?["Entries"]?.AsArray() ?? []).ToDictionary(
+            static entry => Path.GetFileName((string)entry!["FullPath"]!), static entry => (long)entry!["FileSize"]!);
+        return new(sizes, StringComparer.Ordinal);
     }
 
     public Task StartGatewayAsync()

@@ -38,10 +38,14 @@ test('the overview shows the members, their logs and this node\'s load', async (
 test('the overview shows the last backup, and the failures of every member', async ({ page }) => {
   const folder = await mkdtemp(join(tmpdir(), 'quorate-backups-'));
   const cluster = await Cluster.start(
-    { names: ['n1', 'n2'], args: ['--backup-dir', join(folder, 'backups'), '--backup-interval', '1s'] });
+    {
+      names: ['n1', 'n2'],
+      args: ['--backup-dir', join(folder, 'backups'), '--backup-interval', '1s', '--backup-changes-interval', '1s'],
+    });
   try {
     await open(page, cluster.nodes[0]);
     await expect(page.locator('.stat', { hasText: 'Last backup' })).toContainText(/s ago.*KiB at revision 1/);
+    await expect(page.locator('.stat', { hasText: 'A restore would lose' })).toContainText(/s.*after revision 1/);
 
     await rename(join(folder, 'backups'), join(folder, 'gone'));
 

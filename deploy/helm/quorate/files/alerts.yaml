@@ -220,6 +220,14 @@ groups:
           summary: "{{ $labels.instance }} has failing or overdue backups."
           runbook_url: docs/troubleshooting/troubleshooting.md#backups-fail
 
+      - alert: QuorateBackupChangesBehind
+        expr: quorate_backup_changes_age_seconds > 2 * quorate_backup_changes_interval_seconds + 60
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "A restore would lose {{ $value | humanizeDuration }} of writes, according to {{ $labels.instance }}."
+          runbook_url: docs/troubleshooting/troubleshooting.md#backups-fail
+
       - alert: QuorateAuditLogFailing
         expr: quorate_audit_log_failing == 1
         for: 1m

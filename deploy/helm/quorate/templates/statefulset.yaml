@@ -100,6 +100,9 @@ spec:
             {{- if .url }}
             - {{ print "--backup-dir=" .url | quote }}
             - --backup-interval={{ .interval }}
+            {{- with .changesInterval }}
+            - --backup-changes-interval={{ . }}
+            {{- end }}
             - --backup-keep={{ int .keep }}
             - --backup-keep-daily={{ int .keepDaily }}
             - --backup-keep-weekly={{ int .keepWeekly }}

@@ -1,6 +1,7 @@
 using Quorate.Cli.Terminal;
 using Quorate.Cli.Text;
 using Quorate.Client.Admin;
+using Quorate.Server;
 
 namespace Quorate.Cli.Ctl.Cluster;
 
@@ -18,6 +19,14 @@ internal static class BackupReport
 
     private static readonly TableColumn Destination = new("destination", 1) { MayBeCut = true };
 
+    // These appear if any member uses the feature.
+    private static readonly (string Name, Func<BackupStatus, bool> IsUsed, Func<NodeStatus, string> Text)[]
+        OptionalColumns =
+    [
+        ("would-lose", static backup => backup.Changes is not null, DescribeLoss),
+        ("key", static backup => backup.KeyId is not null, static status => status.Backup!.KeyId ?? "none"),
+    ];
+
     public static void PrintTable(ClientCall call, IEnumerable<NodeReport> nodes)
     {
         NodeStatus[] scheduled = [.. from node in nodes where node.Status?.Backup is not null select node.Status];
@@ -26,9 +35,9 @@ internal static class BackupReport
             return;
         }
 
-        var showsKeys = scheduled.Any(static status => status.Backup!.KeyId is not null);
-        TableColumn[] columns = showsKeys ? [.. Columns, new("key"), Destination] : [.. Columns, Destination];
-        TableRow[] rows = [.. scheduled.Select(status => Row(status.Me?.Name ?? "", status.Backup!, showsKeys))];
+        var optional = OptionalColumns.Where(column => scheduled.Any(status => column.IsUsed(status.Backup!))).ToList();
+        TableColumn[] columns = [.. Columns, .. optional.Select(static one => new TableColumn(one.Name)), Destination];
+        TableRow[] rows = [.. scheduled.Select(status => Row(status, optional.Select(one => one.Text(status))))];
         call.Context.Out.WriteLine();
         call.Context.Out.WriteLine("backups");
         call.Print(columns, rows);
@@ -52,23 +61,47 @@ internal static class BackupReport
         }
     }
 
+    /// <summary>Reports members that would stop the continuous backup to S3 by becoming the leader.</summary>
+    public static IEnumerable<string> FindMissingChanges(IEnumerable<NodeReport> nodes)
+    {
+        var shared = nodes.Where(static node => BackupUrl.IsUrl(node.Status?.Backup?.Destination)).ToList();
+        string[] without = [.. from node in shared where node.Status!.Backup!.Changes is null select node.Name];
+        if (without.Length > 0 && without.Length < shared.Count)
+        {
+            yield return $"No changes are backed up while {string.Join(" or ", without.Order())} leads. "
+                + "Give all members the same --backup-changes-interval.";
+        }
+    }
+
     /// <summary>Formats the backup state as <c>name=value</c> fields, to append to a node's status line.</summary>
     public static string Fields(BackupStatus? backup) => backup is null
         ? ""
         : $" backup={StateOf(backup)} {LatestFields(backup.Latest)}"
-            + (backup.KeyId is null ? "" : $" backup-key={backup.KeyId}");
+            + (backup.KeyId is null ? "" : $" backup-key={backup.KeyId}")
+            + (backup.Changes is { Revision: { } revision, AgeSeconds: var seconds }
+                ? $" changes-revision={revision} would-lose={seconds}s"
+                : "");
+
+    private static string DescribeLoss(NodeStatus status) => status.Backup!.Changes switch
+    {
+        null => "no changes saved",
+        { Revision: { } revision, AgeSeconds: { } seconds } =>
+            $"{SpanText.Rounded(TimeSpan.FromSeconds(seconds))}, after revision {revision}",
+        _ => "",
+    };
 
     private static string LatestFields(BackupDetails? latest) => latest is null
         ? "last-backup=none"
         : $"last-backup={latest.TakenAt.UtcDateTime:s}Z backup-revision={latest.Revision}";
 
-    private static TableRow Row(string name, BackupStatus backup, bool showsKey)
+    private static TableRow Row(NodeStatus status, IEnumerable<string> optional)
     {
+        var backup = status.Backup!;
         var latest = backup.Latest;
         var age = latest is null ? "none" : $"{SpanText.Rounded(TimeSpan.FromSeconds(latest.AgeSeconds))} ago";
         var size = latest is null ? "" : SizeText.Of(latest.Bytes);
-        string[] key = showsKey ? [backup.KeyId ?? "none"] : [];
-        return new([name, StateOf(backup), age, $"{latest?.Revision}", size, .. key, backup.Destination ?? ""])
+        string[] cells = [status.Me?.Name ?? "", StateOf(backup), age, $"{latest?.Revision}", size];
+        return new([.. cells, .. optional, backup.Destination ?? ""])
         {
             Style = backup.IsFailing ? LineStyle.Bad : LineStyle.Plain,
         };

@@ -26,6 +26,7 @@ internal sealed class HealthReport
             .. outages,
             .. FindSeparateClusters(survey),
             .. BackupReport.FindDifferentKeys(survey.Nodes),
+            .. BackupReport.FindMissingChanges(survey.Nodes),
             .. from quorum in survey.Quorums where quorum.HasQuorum && quorum.IsDegraded select quorum.Verdict,
             .. from pair in survey.Quorums.SelectMany(quorum => quorum.BrokenLinks)
                select $"{pair} cannot reach each other; check the routes and firewalls between their peer ports.",

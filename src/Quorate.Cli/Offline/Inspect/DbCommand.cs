@@ -72,7 +72,7 @@ internal static class DbCommand
     {
         if (!Directory.Exists(path))
         {
-            return new SnapshotInput(context, path, cipher).Use(backup => use(backup.Versions));
+            return new SnapshotInput(context, path, cipher).Use(backup => use(backup.State.Versions));
         }
 
         // Opening a data directory may write to it, for recovery or migration. OverlayFileSystem keeps the real files

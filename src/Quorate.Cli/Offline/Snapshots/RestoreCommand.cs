@@ -40,16 +40,23 @@ internal static class RestoreCommand
         {
             var path = HomePath.Expand(parsed.GetRequiredValue(file), context.Environment);
             var member = options.ReadMember(parsed, context);
-            return new SnapshotInput(context, path, key.Load(parsed, context), member.DataDirectory).Use(backup =>
+            var cipher = key.Load(parsed, context);
+            return new SnapshotInput(context, path, cipher, member.DataDirectory).Use(backup =>
             {
-                var state = options.ReadState(parsed, backup, context);
+                var state = options.ReadState(parsed, backup.State, context);
                 if (!parsed.GetValue(skip))
                 {
                     Verify(context, backup, path);
                 }
 
                 var cluster = Restore(context, state, member);
-                if (backup.HasStaleExtras)
+                if (state.Revision >= backup.Revision)
+                {
+                    var merged = cipher is null ? "merged.db" : "merged.db.gpg";
+                    ChangesFolder.NoteUnmerged(path, merged, parsed.GetValue(key), context);
+                }
+
+                if (backup.State.HasStaleExtras)
                 {
                     context.Error.WriteLine(
                         "note: etcd has changed this data since Quorate saved it, so its policies, kept history, times "

@@ -95,15 +95,15 @@ internal sealed class RestoreOptions
     }
 
     /// <summary>Reads a backup's state at the chosen revision, and applies any requested revision bump.</summary>
-    public StateImport ReadState(ParseResult parsed, BackupFile backup, CliContext context)
+    public StateImport ReadState(ParseResult parsed, BackupState backup, CliContext context)
     {
-        var (first, last) = (backup.OldestRevision.Value, backup.Revision.Value);
+        var last = backup.Revision.Value;
         var (point, hasRevision) = (parsed.GetValue(_at), parsed.GetResult(_revision) is not null);
         Reject(_at, point is not null && hasRevision ? $"and {_revision.Name} cannot be used together" : null);
-        var at = hasRevision ? parsed.GetValue(_revision) : Resolve(point ?? HistoryPoint.Now, backup, context);
-        Reject(hasRevision ? _revision : _at, at >= first && at <= last
-            ? null
-            : $"{at} is not in this snapshot, which holds revisions {first} to {last}");
+        var at = hasRevision
+            ? BackupPoint.Require(parsed.GetValue(_revision), backup, _revision.Name)
+            : new BackupPoint(point ?? HistoryPoint.Now, context)
+                .Resolve(backup, _at.Name, static found => $"; restore any other members with --at {found}");
         var state = backup.ToState(new Revision(at));
 
         // Limit the revision bump, so that half of the 64-bit revision range remains for future writes.
@@ -115,30 +115,6 @@ internal sealed class RestoreOptions
 
         Reject(_bump, bump <= most ? null : $"must be at most {most}");
         return state.BumpTo(new Revision(last + bump));
-    }
-
-    private long Resolve(HistoryPoint point, BackupFile backup, CliContext context)
-    {
-        var unixMs = point.Time?.ToUnixTimeMilliseconds()
-            ?? (context.Time.GetUtcNow().ToUnixTimeMilliseconds() - (long?)point.Age?.TotalMilliseconds);
-        if (unixMs is null)
-        {
-            return point.Revision ?? backup.Revision.Value;
-        }
-
-        var (oldest, newest) = (backup.OldestRevision.Value, backup.Revision.Value);
-        var times = backup.Times.Where(one => one.Revision >= oldest);
-        var (first, last) = (times.FirstOrDefault(), times.LastOrDefault());
-        Reject(_at, first.Revision == 0 ? $"needs a revision from {oldest} to {newest}: the snapshot has no times"
-            : unixMs < first.UnixMs ? $"'{point}' is not in this snapshot, whose times begin at {Show(first.UnixMs)}"
-            : null);
-        var found = unixMs >= last.UnixMs ? last with { Revision = newest } : times.Last(one => one.UnixMs <= unixMs);
-        context.Error.WriteLine(
-            $"note: '{point}' is revision {found.Revision} of {newest}, written at {Show(found.UnixMs)}; restore any "
-            + $"other members with --at {found.Revision}");
-        return found.Revision;
-
-        static HistoryPoint Show(long ms) => HistoryPoint.AtTime(DateTimeOffset.FromUnixTimeMilliseconds(ms));
     }
 
     private static Option<string> Text(string name, string value, string words, string? usual = null) => new(name)

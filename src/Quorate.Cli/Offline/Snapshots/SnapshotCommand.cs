@@ -10,14 +10,14 @@ using Quorate.Server;
 
 namespace Quorate.Cli.Offline.Snapshots;
 
-/// <summary><c>quorate snapshot save|list|status|members|restore</c>: backups, in the file format of etcd.</summary>
+/// <summary><c>quorate snapshot</c>: the commands for backups, which have the file format of etcd.</summary>
 internal static class SnapshotCommand
 {
     public static Command Create(CliContext context) =>
         new("snapshot", "Save, inspect and restore backups in etcd's snapshot format.")
         {
             SaveCommand.Create(context), ListCommand.Create(context), CreateStatus(context),
-            MembersCommand.Create(context), RestoreCommand.Create(context),
+            MembersCommand.Create(context), MergeCommand.Create(context), RestoreCommand.Create(context),
         };
 
     private static Command CreateStatus(CliContext context)

@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.IO.Compression;
 using System.IO.Pipelines;
 using Quorate.Cli.Encryption;
@@ -40,10 +41,14 @@ internal sealed class SnapshotInput(
         UnsupportedOpenPgp,
     }
 
+    /// <summary>Returns what to do if the file is damaged, in place of the usual advice.</summary>
+    public Func<string>? IfDamaged { get; init; }
+
     private string Name => source == "-" ? "standard input" : source;
 
-    // Only a scheduled backup has it.
-    private string? KeyIdInName => BackupName.Parse(Path.GetFileName(source))?.KeyId;
+    // Only a scheduled backup and its changes have it.
+    private string? KeyIdInName =>
+        BackupName.Parse(Path.GetFileName(source))?.KeyId ?? ChangesName.Parse(Path.GetFileName(source))?.KeyId;
 
     public static bool IsPath(string source) => source != "-" && !BackupUrl.IsUrl(source);
 
@@ -56,26 +61,70 @@ internal sealed class SnapshotInput(
     /// <summary>Like <see cref="Use"/>, but passes the decrypted and uncompressed file.</summary>
     public int UseFile(Func<IFile, int> use)
     {
+        if (ChangesName.Parse(Path.GetFileName(source)) is { IsBase: false })
+        {
+            var merged = cipher is null ? "merged.db" : "merged.db.gpg";
+            throw new CommandException(
+                $"{Name} is an increment: first turn it into a backup with "
+                + $"`{MergeRequest.Suggest(source, merged, keyFile: null, context)}`");
+        }
+
+        using var file = Open();
+        return Check(() => use(file));
+    }
+
+    /// <summary>Runs code that reads the file. If the content is invalid, the error names the file.</summary>
+    public T Check<T>(Func<T> read)
+    {
         try
         {
-            using var file = Open();
-            return use(file);
+            return read();
         }
         catch (Exception fault) when (fault is InvalidDataException or StateFormatException)
         {
             throw new CommandException(
-                $"{Name} is not a valid snapshot: {fault.Message.TrimEnd('.')}; use another copy, or save a new one");
+                $"{Name} is not a valid snapshot: {fault.Message.TrimEnd('.')}; "
+                + (IfDamaged?.Invoke() ?? "use another copy, or save a new one"));
         }
     }
 
-    private IFile Open()
+    /// <summary>Returns the decrypted and uncompressed file.</summary>
+    public IFile Open() => Read(() => BackupUrl.IsUrl(source) ? Download(S3Url.Parse(source))
+        : source != "-" ? OpenPath()
+        : context.IsInteractive ? throw CommandException.Usage("pipe a snapshot into this command, or name one")
+        : Copy(context.RawIn));
+
+    /// <summary>Like <see cref="Open"/>, but appends the content to a file from <c>CreateTemporary</c>.</summary>
+    public IFile AppendTo(IFile spool, Func<Stream> open) => Read(() =>
+    {
+        var start = spool.Length;
+        using var stored = open();
+        Append(spool, stored, progress: null);
+        return new FileSlice(spool, start, spool.Length - start);
+    });
+
+    /// <summary>Creates a private file that disappears when it is closed.</summary>
+    public IFile CreateTemporary()
+    {
+        var path = Path.Combine(FindTemporaryDirectory(), $".quorate-{Path.GetRandomFileName()}");
+        try
+        {
+            DurableFile.CreatePrivate(path, FileOptions.None).Dispose();
+            var file = new RealFileSystem().Open(path, writable: true);
+            File.Delete(path);
+            return file;
+        }
+        catch (Exception fault) when (fault is IOException or UnauthorizedAccessException)
+        {
+            throw NoTemporaryFile(fault);
+        }
+    }
+
+    private IFile Read(Func<IFile> read) => Check(() =>
     {
         try
         {
-            return BackupUrl.IsUrl(source) ? Download(S3Url.Parse(source))
-                : source != "-" ? OpenPath()
-                : context.IsInteractive ? throw CommandException.Usage("pipe a snapshot into this command, or name one")
-                : Copy(context.RawIn);
+            return read();
         }
         catch (Exception fault) when (fault is IOException or UnauthorizedAccessException)
         {
@@ -85,7 +134,7 @@ internal sealed class SnapshotInput(
         {
             throw NotDecrypted(cipher!.KeyId);
         }
-    }
+    });
 
     private IFile Download(S3Url url)
     {
@@ -129,7 +178,8 @@ internal sealed class SnapshotInput(
         null => $"cannot decrypt {Name}: its key is not {keyId}, or it is damaged; use the key that it was saved with, "
             + "or another copy. If gpg encrypted it, try `gpg --decrypt`",
         var named when named == keyId =>
-            $"cannot decrypt {Name}: the key {keyId} is right, but the file is damaged; use another copy or backup",
+            $"cannot decrypt {Name}: the key {keyId} is right, but the file is damaged; "
+            + (IfDamaged?.Invoke() ?? "use another copy or backup"),
         var named => $"cannot decrypt {Name}: it needs the key {named}, but the given key is {keyId}",
     });
 
@@ -138,18 +188,9 @@ internal sealed class SnapshotInput(
         var copy = CreateTemporary();
         try
         {
-            Decode(stored, LayersMax, content => Fill(copy, content, stored as S3Download));
+            using var progress = new ProgressDisplay(context);
+            Append(copy, stored, progress);
             return copy;
-        }
-        catch (StorageException fault)
-        {
-            copy.Dispose();
-            throw NoTemporaryFile(fault);
-        }
-        catch (InvalidDataException fault)
-        {
-            copy.Dispose();
-            throw new InvalidDataException("its gzip data is damaged", fault);
         }
         catch
         {
@@ -158,15 +199,36 @@ internal sealed class SnapshotInput(
         }
     }
 
-    private void Fill(IFile copy, Stream content, S3Download? download)
+    private void Append(IFile copy, Stream stored, ProgressDisplay? progress)
     {
-        using var progress = new ProgressDisplay(context);
-        var (buffer, length) = (new byte[StepBytes], 0L);
-        while (content.ReadAtLeast(buffer, buffer.Length, throwOnEndOfStream: false) is > 0 and var read)
+        var buffer = ArrayPool<byte>.Shared.Rent(StepBytes);
+        try
         {
-            copy.Write(length, buffer.AsSpan(0, read));
-            length += read;
-            progress.Report("reading", download?.ReceivedBytes ?? length, download?.TotalBytes);
+            Decode(stored, LayersMax, Fill);
+        }
+        catch (StorageException fault)
+        {
+            throw NoTemporaryFile(fault);
+        }
+        catch (InvalidDataException fault)
+        {
+            throw new InvalidDataException("its gzip data is damaged", fault);
+        }
+        finally
+        {
+            ArrayPool<byte>.Shared.Return(buffer);
+        }
+
+        void Fill(Stream content)
+        {
+            var download = stored as S3Download;
+            var length = copy.Length;
+            while (content.ReadAtLeast(buffer, buffer.Length, throwOnEndOfStream: false) is > 0 and var read)
+            {
+                copy.Write(length, buffer.AsSpan(0, read));
+                length += read;
+                progress?.Report("reading", download?.ReceivedBytes ?? length, download?.TotalBytes);
+            }
         }
     }
 
@@ -206,22 +268,6 @@ internal sealed class SnapshotInput(
         _ when OpenPgpCipher.IsUnsupportedMessage(start) => Layer.UnsupportedOpenPgp,
         _ => Layer.None,
     };
-
-    private IFile CreateTemporary()
-    {
-        var path = Path.Combine(FindTemporaryDirectory(), $".quorate-{Path.GetRandomFileName()}");
-        try
-        {
-            DurableFile.CreatePrivate(path, FileOptions.None).Dispose();
-            var file = new RealFileSystem().Open(path, writable: true);
-            File.Delete(path);
-            return file;
-        }
-        catch (Exception fault) when (fault is IOException or UnauthorizedAccessException)
-        {
-            throw NoTemporaryFile(fault);
-        }
-    }
 
     // Chooses the directory for the snapshot's temporary copy. Unless TMPDIR is set, prefers the data directory,
     // because in a container /tmp is often read-only or in memory. Windows uses the system's temporary directory

@@ -170,8 +170,12 @@ internal sealed class ServeSettingsReader(
             return;
         }
 
-        foreach (var flag in (string[])
-            ["backup-interval", "backup-keep", "backup-keep-daily", "backup-keep-weekly", "backup-gzip"])
+        string[] scheduleFlags =
+        [
+            "backup-interval", "backup-changes-interval", "backup-keep", "backup-keep-daily", "backup-keep-weekly",
+            "backup-gzip",
+        ];
+        foreach (var flag in scheduleFlags)
         {
             raw.Require(raw.Find(flag) is null, $"{raw.SourceOf(flag)} needs --backup-dir");
         }

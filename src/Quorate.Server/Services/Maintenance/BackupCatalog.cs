@@ -16,6 +16,10 @@ internal sealed partial class BackupCatalog(
     IBackupDestination destination, BackupSpace? space, BackupOptions options, ILogger logger)
 {
     private const long MeasureEveryBytes = 1 << 20;
+
+    // A changes folder can have thousands of files. Deleting them all at once would delay the next increments.
+    private const int DeletesPerStep = 20;
+
     private static readonly TimeSpan AbandonedAfter = TimeSpan.FromDays(1);
 
     // The files of failed saves, with their listed sizes. A save can fail after its file has appeared, for example
@@ -23,6 +27,9 @@ internal sealed partial class BackupCatalog(
     private readonly Dictionary<string, long> _unverified = [];
     private readonly HashSet<string> _damaged = [];
     private volatile BackupHistory _history = new([]);
+
+    // Deletes the expired backups as it is advanced.
+    private IEnumerator<string>? _expiry;
 
     public IBackupDestination Destination => destination;
 
@@ -37,10 +44,7 @@ internal sealed partial class BackupCatalog(
     public static BackupCatalog? Open(BackupOptions options, MemberOptions settings, ILogger logger) => options switch
     {
         { OpenRemote: { } open } => new(open(), space: null, options, logger),
-        { Directory: { } path } => new(
-            BackupDirectory.Open(path, settings.DataDirectory, options.Content),
-            new BackupSpace(path, settings.DataDirectory, settings.DiskReserveBytes, DiskRoom.Measure),
-            options, logger),
+        { Directory: { } path } => OpenDirectory(path, options, settings, logger),
         _ => null,
     };
 
@@ -72,7 +76,8 @@ internal sealed partial class BackupCatalog(
     /// <summary>
     /// Saves a backup. Only after that succeeds, deletes the old backups that exceed the retention limit.
     /// </summary>
-    public void Save(
+    /// <returns>The new backup.</returns>
+    public SavedBackup Save(
         MemberStatus status, DateTimeOffset now, long revision, IEnumerable<(byte[] Bytes, long Remaining)> pieces,
         CancellationToken cancellationToken)
     {
@@ -80,19 +85,10 @@ internal sealed partial class BackupCatalog(
         var name = new BackupName(
             status.Raft.Self, (uint)status.DirectoryId, now, revision, options.Gzip, options.Content.KeyId);
         var file = name.ToString();
-        var expectedBytes = 0L;
-        var measured = pieces.Select(piece =>
-        {
-            expectedBytes = Math.Max(expectedBytes, piece.Bytes.Length + piece.Remaining);
-            return piece;
-        });
 
         // If the save throws, the file may exist all the same. Refresh then finds its size.
         _unverified[file] = 0;
-        var saved = AddVerified(name, destination.Save(
-            file,
-            target => options.Content.Write(file, target, content => Copy(measured, content, cancellationToken)),
-            () => expectedBytes, cancellationToken));
+        var saved = AddVerified(name, Write(destination, file, pieces, cancellationToken));
         LogSaved(logger, destination.PathOf(file), revision, saved.Bytes);
         VerifyFailedSaves(cancellationToken);
 
@@ -100,15 +96,71 @@ internal sealed partial class BackupCatalog(
         var expired = _history.Beyond(options.Keep, options.KeepDaily, options.KeepWeekly);
         var reason = $"the retention is --backup-keep {options.Keep}, --backup-keep-daily {options.KeepDaily} and "
             + $"--backup-keep-weekly {options.KeepWeekly}";
-        DeleteBestEffort(() => Delete(expired.Where(backup => backup != saved), reason, cancellationToken));
+        _expiry = Delete([.. expired.Where(backup => backup != saved)], reason, cancellationToken).GetEnumerator();
+        DeleteExpired();
+        return saved;
 
         bool IsAbandoned(string unfinished) => BackupName.Parse(unfinished) is { } other
             && (other.Member == status.Raft.Self || IsOwn(other, status) || now - other.TakenAt > AbandonedAfter);
     }
 
+    /// <summary>Stores and verifies a file within the limits on disk space, and returns its size.</summary>
+    public long Write(
+        IBackupDestination folder, string file, IEnumerable<(byte[] Bytes, long Remaining)> pieces,
+        CancellationToken cancellationToken)
+    {
+        var expectedBytes = 0L;
+        var measured = pieces.Select(piece =>
+        {
+            expectedBytes = Math.Max(expectedBytes, piece.Bytes.Length + piece.Remaining);
+            return piece;
+        });
+        return folder.Save(
+            file,
+            target => options.Content.Write(file, target, content => Copy(measured, content, cancellationToken)),
+            () => expectedBytes, cancellationToken);
+    }
+
+    /// <summary>Continues to delete the backups that the last save found expired. A failure ends that.</summary>
+    public void DeleteExpired() => DeleteBestEffort(() =>
+    {
+        for (var count = 0; count < DeletesPerStep && _expiry is not null; count++)
+        {
+            if (!_expiry.MoveNext())
+            {
+                _expiry = null;
+            }
+        }
+    });
+
     /// <summary>Deletes old backups if they share a disk with the data directory and it needs the space.</summary>
     public void YieldSpace(CancellationToken cancellationToken) =>
         Evict(space?.PlanForData(_history) ?? [], cancellationToken);
+
+    /// <summary>Logs a failed delete: a bucket may forbid deletes on purpose, which must not stop backups.</summary>
+    public void DeleteBestEffort(Action delete)
+    {
+        try
+        {
+            delete();
+        }
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException)
+        {
+            LogNotPruned(logger, error.Message.TrimEnd('.'));
+        }
+    }
+
+    private static BackupCatalog OpenDirectory(
+        string path, BackupOptions options, MemberOptions settings, ILogger logger)
+    {
+        var directory = BackupDirectory.Open(path, settings.DataDirectory, options.Content);
+        var space = new BackupSpace(path, settings.DataDirectory, settings.DiskReserveBytes, DiskRoom.Measure)
+        {
+            MeasureChanges = backup =>
+                directory.ChangesOf(backup.Name.ToString()).List(CancellationToken.None).Sum(static file => file.Bytes),
+        };
+        return new(directory, space, options, logger);
+    }
 
     private bool IsOwn(BackupName name, MemberStatus status) => name.IsFrom(status.Raft.Self, status.DirectoryId)
         || (destination.IsShared && status.Members.Any(member => name.IsFrom(member.Id, member.Directory)));
@@ -170,31 +222,44 @@ internal sealed partial class BackupCatalog(
     {
         if (backups.Count > 0)
         {
-            Delete(backups, "the disk is filling up", cancellationToken);
+            _ = Delete(backups, "the disk is filling up", cancellationToken).Count();
             LogEvicted(logger, backups.Count);
         }
     }
 
-    private void Delete(IEnumerable<SavedBackup> backups, string reason, CancellationToken cancellationToken)
+    // Deletes each backup after its changes, and yields each file of those. The newest goes first, so that the files
+    // that remain can still be merged.
+    private IEnumerable<string> Delete(
+        IReadOnlyList<SavedBackup> backups, string reason, CancellationToken cancellationToken)
     {
         foreach (var backup in backups)
         {
-            destination.Delete(backup.Name.ToString(), cancellationToken);
+            var file = backup.Name.ToString();
+            var changes = destination.ChangesOf(file);
+            var names = _history.SharesChanges(backup) ? [] : ListChanges(changes, cancellationToken);
+            foreach (var name in names.OrderDescending(ChangesName.Order))
+            {
+                changes.Delete(name.ToString(), cancellationToken);
+                yield return name.ToString();
+            }
+
+            changes.RemoveIfEmpty();
+            destination.Delete(file, cancellationToken);
             _history = _history.Without(backup);
-            LogDeleted(logger, destination.PathOf(backup.Name.ToString()), reason);
+            LogDeleted(logger, destination.PathOf(file), reason);
         }
     }
 
-    // Tolerates a failed delete: a bucket may forbid deletes on purpose, and that must not stop backups.
-    private void DeleteBestEffort(Action delete)
+    private List<ChangesName> ListChanges(IBackupDestination changes, CancellationToken cancellationToken)
     {
         try
         {
-            delete();
+            return ChangesName.Of(changes.List(cancellationToken));
         }
-        catch (Exception error) when (error is IOException or UnauthorizedAccessException)
+        catch (IOException) when (options.ChangesInterval == TimeSpan.Zero && destination.IsShared)
         {
-            LogNotPruned(logger, error.Message.TrimEnd('.'));
+            // A bucket's policy may allow listing only the prefix itself, which is enough without continuous backups.
+            return [];
         }
     }
 

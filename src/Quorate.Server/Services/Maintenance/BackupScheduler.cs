@@ -1,6 +1,5 @@
 using Microsoft.Extensions.Logging;
 using Quorate.Node;
-using Quorate.Raft;
 using Quorate.Storage;
 
 namespace Quorate.Server.Services;
@@ -32,11 +31,15 @@ internal sealed partial class BackupScheduler(
 
     public TimeSpan Interval => options.Interval;
 
+    /// <summary>Saves the changes between the backups; null if that is off.</summary>
+    public ChangesWriter? Changes { get; } =
+        options.ChangesInterval > TimeSpan.Zero ? new(catalog, options, member, time, logger) : null;
+
     /// <summary>The id of the key that this member encrypts backups with; null if it has none.</summary>
     public string? KeyId => options.Content.KeyId;
 
     /// <summary>Whether this member leaves the backups to the leader.</summary>
-    public bool IsStandby => Destination.IsShared && member.Raft.Role != RaftRole.Leader;
+    public bool IsStandby => Destination.IsLeftToLeaderBy(member);
 
     /// <summary>The last good backup, which may be from before a restart; null if there is none.</summary>
     public SavedBackup? Latest => catalog.Latest;
@@ -45,7 +48,7 @@ internal sealed partial class BackupScheduler(
     public double AgeSeconds => Latest is { } latest ? AgeOf(latest).TotalSeconds : double.PositiveInfinity;
 
     /// <summary>How many attempts have failed since startup.</summary>
-    public long Failures => Interlocked.Read(ref _failures);
+    public long Failures => Interlocked.Read(ref _failures) + (Changes?.Failures ?? 0);
 
     /// <summary>Why the last attempt failed, or that the destination hangs; null if neither is the case.</summary>
     public string? Error
@@ -57,7 +60,7 @@ internal sealed partial class BackupScheduler(
             var waited = isCallRunning ? time.GetElapsedTime(calledAt) : TimeSpan.Zero;
             return waited > ResponseTimeMax
                 ? $"{Destination.PathOf("")} has not responded for {waited.TotalSeconds:F0} s"
-                : _error;
+                : _error ?? Changes?.Error;
         }
     }
 
@@ -75,6 +78,10 @@ internal sealed partial class BackupScheduler(
 
     public TimeSpan AgeOf(SavedBackup backup) =>
         TimeSpan.FromTicks(Math.Max(0, (time.GetUtcNow() - backup.Name.TakenAt).Ticks));
+
+    /// <summary>Whether a backup can fail like this without a bug, so that the log needs no stack trace.</summary>
+    public static bool IsExpected(Exception error) => error is IOException or UnauthorizedAccessException
+        or StorageException or InvalidDataException or OperationCanceledException;
 
     /// <summary>Runs on its own thread until it is cancelled, and then disposes the destination.</summary>
     public Task RunAsync(CancellationToken stopping) => Task.Factory.StartNew(
@@ -94,10 +101,14 @@ internal sealed partial class BackupScheduler(
             var isAttemptDue = Uptime >= next || isStandby != wasStandby;
             try
             {
+                Changes?.FollowLeadership();
                 if (isAttemptDue)
                 {
                     next = Attempt(stopping) + Uptime;
                 }
+
+                Changes?.SaveIfDue(() => Open(stopping), stopping);
+                catalog.DeleteExpired();
 
                 // Delete old backups if the data directory needs their disk space.
                 CallWithHangDetection(() => catalog.YieldSpace(stopping));
@@ -166,8 +177,22 @@ internal sealed partial class BackupScheduler(
     // before new writes raise the revision again.
     private bool IsDue(long revision) => UntilDue <= TimeSpan.Zero || revision < Latest?.Name.Revision;
 
-    // The read is linearizable, so that a partitioned member does not replace good backups with stale ones.
     private void Save(CancellationToken stopping)
+    {
+        var openedAt = time.GetUtcNow();
+        using var backup = Open(stopping);
+
+        // Check again: leadership and the revision may have changed while the view was being opened.
+        if (!IsStandby && IsDue(backup.Revision.Value))
+        {
+            var pieces = Destination.WhileWritableBy(member, backup.Read(stopping));
+            var saved = catalog.Save(member.Status, time.GetUtcNow(), backup.Revision.Value, pieces, stopping);
+            Changes?.OnBackupSaved(saved.Name, backup, openedAt);
+        }
+    }
+
+    // The read is linearizable, so that a partitioned member does not replace good backups with stale ones.
+    private OpenBackup Open(CancellationToken stopping)
     {
         var call = new CallOptions(Deadline.After(time, PauseMax), Caller.Node)
         {
@@ -175,32 +200,18 @@ internal sealed partial class BackupScheduler(
             CallerGone = stopping,
         };
         var opened = kv.ViewAsync(Privilege.Root, call).AsTask().GetAwaiter().GetResult();
-        if (!opened.TryGet(out var view, out var failure))
-        {
-            throw new IOException(cluster.Explain(failure).Message);
-        }
-
-        using var backup = new OpenBackup(view, member, kv.Values);
-
-        // Check again: leadership and the revision may have changed while the view was being opened.
-        if (!IsStandby && IsDue(backup.Revision.Value))
-        {
-            // Stop if leadership is lost midway, because only the leader may write to a shared destination.
-            var pieces = backup.Read(stopping)
-                .Select(piece => IsStandby ? throw new OperationCanceledException("leadership was lost") : piece);
-            catalog.Save(member.Status, time.GetUtcNow(), backup.Revision.Value, pieces, stopping);
-        }
+        return opened.TryGet(out var view, out var failure)
+            ? new OpenBackup(view, member, kv.Values)
+            : throw new IOException(cluster.Explain(failure).Message);
     }
 
     private TimeSpan OnFailed(Exception error)
     {
         var reason = error.Message.TrimEnd('.');
         var pause = catalog.Unverified > UnverifiedMax ? Interval : CheckInterval;
-        var isExpected = error is IOException or UnauthorizedAccessException or StorageException
-            or InvalidDataException or OperationCanceledException;
         _error = reason;
         Interlocked.Increment(ref _failures);
-        LogFailed(logger, isExpected ? null : error, reason, (long)pause.TotalSeconds);
+        LogFailed(logger, IsExpected(error) ? null : error, reason, (long)pause.TotalSeconds);
         return pause;
     }
 

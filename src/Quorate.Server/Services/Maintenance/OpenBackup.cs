@@ -35,12 +35,23 @@ internal sealed class OpenBackup : IDisposable
     {
         (_view, _member, _values) = (view, member, values);
         (Revision, IsDowngradeEnabled) = (view.Revision, view.IsDowngradeEnabled);
+        (CompactRevision, AppliedIndex) = (view.CompactRevision, view.Applied.Index);
         _memory = member.Space?.Memory;
         _memory?.HoldsTooMuch += Abort;
     }
 
     /// <summary>The revision that is being backed up.</summary>
     public Revision Revision { get; }
+
+    public Revision CompactRevision { get; }
+
+    public ulong AppliedIndex { get; }
+
+    /// <summary>Where the file's history starts if it omits damaged history. Set while the file is read.</summary>
+    public Revision? ShortenedTo { get; private set; }
+
+    /// <summary>The SHA-256 that the file ends with, once it has been read.</summary>
+    public ReadOnlyMemory<byte> Digest { get; private set; }
 
     /// <summary>Whether a downgrade is in progress in the state that is being backed up.</summary>
     public bool IsDowngradeEnabled { get; }
@@ -50,12 +61,23 @@ internal sealed class OpenBackup : IDisposable
     /// thread: it reads the disk, and pauses to leave CPU time for client requests.
     /// </summary>
     /// <exception cref="BackupAbortedException">The backup held too much memory.</exception>
-    public IEnumerable<(byte[] Bytes, long Remaining)> Read(CancellationToken cancellationToken)
+    public IEnumerable<(byte[] Bytes, long Remaining)> Read(CancellationToken cancellationToken) =>
+        Read(() => ReadAll(cancellationToken), cancellationToken);
+
+    /// <summary>Like <see cref="Read(CancellationToken)"/>, but returns the increment that continues a file.</summary>
+    public IEnumerable<(byte[] Bytes, long Remaining)> ReadAfter(ChainEnd last, CancellationToken cancellationToken)
     {
-        using var pieces = ReadPieces(cancellationToken).GetEnumerator();
-        while (MoveNextUnlessAborted(pieces))
+        return Read(ReadIncrement, cancellationToken);
+
+        IEnumerable<(byte[] Bytes, long Remaining)> ReadIncrement()
         {
-            yield return pieces.Current;
+            // Otherwise a merge would claim to have the history that the start of the chain omits.
+            if (last.ShortenedTo is { } start)
+            {
+                Shorten(start);
+            }
+
+            return BackupStream.Of(_view, last.File, last.Revision, cancellationToken);
         }
     }
 
@@ -64,6 +86,20 @@ internal sealed class OpenBackup : IDisposable
     {
         _memory?.HoldsTooMuch -= Abort;
         _view.Dispose();
+    }
+
+    private IEnumerable<(byte[] Bytes, long Remaining)> Read(
+        Func<IEnumerable<(byte[] Bytes, long Remaining)>> open, CancellationToken cancellationToken)
+    {
+        using var pieces = Pace(open, cancellationToken).GetEnumerator();
+        while (MoveNextUnlessAborted(pieces))
+        {
+            Digest = pieces.Current.Bytes;
+            yield return pieces.Current;
+        }
+
+        // The destination may still take long to store and verify the file.
+        Dispose();
     }
 
     private bool MoveNextUnlessAborted(IEnumerator pieces)
@@ -93,21 +129,34 @@ internal sealed class OpenBackup : IDisposable
         _values.ReportAbortedBackup(Revision);
     }
 
-    private IEnumerable<(byte[] Bytes, long Remaining)> ReadPieces(CancellationToken cancellationToken)
+    private IEnumerable<(byte[] Bytes, long Remaining)> ReadAll(CancellationToken cancellationToken)
     {
         // Leave damaged history out instead of failing the backup. Floors.Lowest is the oldest revision still kept.
         var start = FindIntactHistory(cancellationToken);
         if (start.Value > _view.Root.Floors.Lowest)
         {
-            _view.HideHistoryBefore(start);
+            Shorten(start);
             _values.ReportShortenedBackup(start);
         }
 
+        return BackupStream.Of(_view, cancellationToken);
+    }
+
+    private void Shorten(Revision start)
+    {
+        _view.HideHistoryBefore(start);
+        ShortenedTo = start;
+    }
+
+    private IEnumerable<(byte[] Bytes, long Remaining)> Pace(
+        Func<IEnumerable<(byte[] Bytes, long Remaining)>> open, CancellationToken cancellationToken)
+    {
+        var pieces = open();
         var commit = _member.Raft.Commit;
         var committedAt = 0L;
         var pause = TimeSpan.Zero;
         var began = Stopwatch.GetTimestamp();
-        foreach (var piece in BackupStream.Of(_view, cancellationToken))
+        foreach (var piece in pieces)
         {
             if (_member.Raft.Commit != commit)
             {

@@ -18,6 +18,21 @@ export function backupFigure({ members }) {
 }
 
 /**
+ * The writes that a merge and restore would lose, if any member saves its changes.
+ * @param {Cluster} cluster
+ */
+export function changesFigure({ members }) {
+  const [newest] = members
+    .flatMap(({ status }) => {
+      const { ageSeconds, revision } = status?.backup?.changes ?? {};
+      return typeof ageSeconds === 'number' && typeof revision === 'number' ? [{ ageSeconds, revision }] : [];
+    })
+    .sort((a, b) => a.ageSeconds - b.ageSeconds);
+  return newest !== undefined && stat('A restore would lose', formatDuration(newest.ageSeconds),
+    `changes after revision ${formatNumber(newest.revision)}`);
+}
+
+/**
  * The backup problems of the other members. This node's own are among its warnings.
  * @param {Cluster} cluster
  */

@@ -7,7 +7,7 @@ import { icon } from '../../../lib/icons.js';
 import { nameCell, orDash, roleBadge } from '../../../lib/member-cells.js';
 import { connection, onConnection } from '../../../lib/stream.js';
 import { alarmNotices } from './alarms.js';
-import { backupFigure, backupNotices } from './backups.js';
+import { backupFigure, backupNotices, changesFigure } from './backups.js';
 import { mountCharts } from './charts.js';
 import { logLegend, logStrips } from './log-strip.js';
 
@@ -25,7 +25,7 @@ export function mount({ root, signal }) {
   const render = () => patch(summary,
     verdict(latest),
     h('div', { class: 'stack' }, alarmNotices(latest), backupNotices(latest)),
-    h('div', { class: 'stats' }, figures(latest), backupFigure(latest)),
+    h('div', { class: 'stats' }, figures(latest), backupFigure(latest), changesFigure(latest)),
     latest.members.length > 0 && members(latest));
   onCluster((cluster) => {
     latest = cluster;
