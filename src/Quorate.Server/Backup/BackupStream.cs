@@ -24,21 +24,15 @@ internal static class BackupStream
         ReadView view, IncrementParent parent, Revision after, CancellationToken cancellationToken) =>
         Of(isOutline => IncrementFile.BucketsOf(view, parent, after, isOutline, cancellationToken));
 
-    /// <summary>Returns the backup of an imported state. It holds the state's keys in memory, but no values.</summary>
-    /// <exception cref="StateFormatException">The state violates an invariant of the store.</exception>
+    /// <summary>Returns the backup of an imported state, given a view of it without the values.</summary>
     public static IEnumerable<(byte[] Bytes, long Remaining)> Of(
-        StateImport state, ulong appliedIndex, CancellationToken cancellationToken)
+        ReadView view, StateImport state, ulong appliedIndex, CancellationToken cancellationToken)
     {
-        using var machine = state.LoadWithoutValues();
-        using var view = machine.OpenView();
         var source = new BackupSource(
             view.Revision, appliedIndex,
             set => state.FindKept(view, set).Select(static version => (version, version.Kv.Value.Length)),
             StampList.Read(view));
-        foreach (var piece in Of(isOutline => BackupSchema.BucketsOf(view, source, isOutline, cancellationToken)))
-        {
-            yield return piece;
-        }
+        return Of(isOutline => BackupSchema.BucketsOf(view, source, isOutline, cancellationToken));
     }
 
     /// <summary>Writes the backup of a salvaged data directory, given a view of its state.</summary>

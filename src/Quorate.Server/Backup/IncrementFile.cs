@@ -36,10 +36,11 @@ internal sealed class IncrementFile(IFile file)
             $"an increment after {after} cannot be read from revisions {view.CompactRevision} to {view.Revision}");
         byte[] link = [.. parent.Digest.Span, .. Encoding.UTF8.GetBytes(parent.Name)];
         var versions = view.ReadVersions((_, _) => !isOutline, firstRevision: after.Next.Value);
+        var stamps = StampList.Read(view, after.Next.Value);
         BoltBucket[] tables =
         [
             .. BackupSchema.TablesOf(view, view.Applied.Index),
-            .. BackupExtras.BucketsOf(view, view.Revision, [], StampList.Read(view, after.Next.Value), cancellationToken),
+            .. BackupExtras.BucketsOf(view, view.Revision, history: [], stamps, cancellationToken),
             BackupExtras.BucketOf(view.Root.Tables.Clock),
         ];
 

@@ -157,7 +157,7 @@ public sealed class ContinuousBackupTests : IAsyncLifetime
             $"--listen-peer-urls=http://{_peer}",
         ];
         var (settings, faults) = StartLineRun.Of(
-            string.Join(' ', all.DistinctBy(static flag => flag.Split('=')[0]).Select(static one => $"\"{one}\"")),
+            string.Join(' ', all.DistinctBy(static flag => flag.Split('=')[0])),
             [.. _s3.Variables.Select(static pair => (pair.Split('=')[0], pair.Split('=')[1]))]);
         Assert.Empty(faults);
         _node = await QuorateServer.StartAsync(

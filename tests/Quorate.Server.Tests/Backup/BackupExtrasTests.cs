@@ -61,7 +61,8 @@ public sealed class BackupExtrasTests : IDisposable
         using var run = Write(prefix, compacts: true);
         using var saved = run.State.Machine.OpenView();
 
-        using var restored = Restore(Encode(BucketsOf(saved)), file => file.State.ToState(file.State.OldestRevision.Next));
+        using var restored = Restore(
+            Encode(BucketsOf(saved)), file => file.State.ToState(file.State.OldestRevision.Next));
 
         using var view = restored.OpenView();
         Assert.Equal((oldest + 1, next), (view.Revision.Value, History(view).Last()));

@@ -162,7 +162,9 @@ public sealed class IncrementTests : IApplySink, IDisposable
 
         // The last piece is the SHA-256 of the others.
         var expected = BackupStream.Of(view, default).Last().Bytes;
-        var actual = BackupStream.Of(merged.ToState(), merged.AppliedIndex, default).Last().Bytes;
+        using var loaded = merged.ToState().LoadWithoutValues();
+        using var outline = loaded.OpenView();
+        var actual = BackupStream.Of(outline, merged.ToState(), merged.AppliedIndex, default).Last().Bytes;
         Assert.True(expected.SequenceEqual(actual), $"The merge differs at {where}.");
         return true;
     }

@@ -31,7 +31,8 @@ internal sealed class ChangesFolder : IDisposable
 
         var directory = Path.GetDirectoryName(Path.GetFullPath(source)) ?? source;
         var beside = new BackupDirectory(directory, BackupContent.Unencrypted);
-        _parent = Named is null ? beside : new(Path.GetDirectoryName(directory) ?? directory, BackupContent.Unencrypted);
+        var above = new BackupDirectory(Path.GetDirectoryName(directory) ?? directory, BackupContent.Unencrypted);
+        _parent = Named is null ? beside : above;
         _folder = Named is null ? beside.ChangesOf(name) : beside;
     }
 

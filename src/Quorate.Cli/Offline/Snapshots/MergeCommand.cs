@@ -138,8 +138,10 @@ internal static class MergeCommand
 
                 return version;
             });
-            foreach (var (bytes, remaining) in
-                BackupStream.Of(state with { Versions = counted }, merged.AppliedIndex, token))
+            state = state with { Versions = counted };
+            using var machine = state.LoadWithoutValues();
+            using var view = machine.OpenView();
+            foreach (var (bytes, remaining) in BackupStream.Of(view, state, merged.AppliedIndex, token))
             {
                 totalBytes = Math.Max(totalBytes, bytes.Length + remaining);
                 target.Write(bytes);

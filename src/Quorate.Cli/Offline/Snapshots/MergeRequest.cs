@@ -36,7 +36,7 @@ internal sealed record MergeRequest(string Source, string Output, IBackupCipher?
         if (isSource || BackupName.Parse(name) is not null || ChangesName.Parse(name) is not null)
         {
             throw CommandException.Usage(
-                $"OUTPUT would replace a backup that its changes need: instead of {name}, use a name such as merged.db");
+                $"OUTPUT would replace a backup that its changes need: instead of {name}, use merged.db");
         }
     }
 
