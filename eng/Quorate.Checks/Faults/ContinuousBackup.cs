@@ -53,6 +53,15 @@ internal sealed class ContinuousBackup(CheckContext context) : ICheck
             RegexOptions.Singleline)
         .Select(static block => block.Groups[1].Value).First(block => block.Contains(words));
 
+    // Each merge reports its progress, which would bury the check's own output.
+    private static async Task<string> RunQuietlyAsync(string[] command)
+    {
+        using var process = new ChildProcess(command);
+        return await process.AwaitExitAsync(Patience) == 0
+            ? process.Output
+            : throw new InvalidOperationException($"{string.Join(' ', command)} failed:\n{process.Output}");
+    }
+
     private static (long Revision, Dictionary<string, string> Keys) ReadBackup(string path)
     {
         using var file = new RealFileSystem().Open(path, writable: false);
@@ -164,10 +173,12 @@ internal sealed class ContinuousBackup(CheckContext context) : ICheck
         var node = etcd.Nodes[0];
 
         // etcd 3.6 restores snapshots only with etcdutl, which etcd 3.4 does not have.
-        await Checkout.RunAsync(
+        await RunQuietlyAsync(
+        [
             Needs.FindEtcdProgram("etcdutl") ?? Needs.FindEtcdProgram("etcdctl")!, "snapshot", "restore", backup,
             "--name", node.Name, "--data-dir", node.Data, "--initial-cluster", $"{node.Name}={node.PeerUrl}",
-            "--initial-advertise-peer-urls", node.PeerUrl);
+            "--initial-advertise-peer-urls", node.PeerUrl,
+        ]);
         var process = etcd.Start(node);
         await Cluster.WaitAsync("etcd", Patience, () => process.Output.Contains("serving "));
         var actual = await HashAsync(node);
@@ -221,16 +232,12 @@ internal sealed class ContinuousBackup(CheckContext context) : ICheck
         return output;
     }
 
-    private Task<string> RunAsync(params string[] arguments)
-    {
-        var line = WithS3.CommandLine(arguments);
-        return Checkout.RunAsync(line[0], line[1..]);
-    }
+    private Task<string> RunAsync(params string[] arguments) => RunQuietlyAsync(WithS3.CommandLine(arguments));
 
     private Task<string> RunShellAsync(string[] blocks)
     {
         const string Setup = """cd "$0"; program=("$@"); quorate() { "${program[@]}" "$@"; }""";
         var script = string.Join('\n', [Setup, .. blocks]);
-        return Checkout.RunAsync("bash", ["-eo", "pipefail", "-c", script, context.Folder, .. WithS3.CommandLine()]);
+        return RunQuietlyAsync(["bash", "-eo", "pipefail", "-c", script, context.Folder, .. WithS3.CommandLine()]);
     }
 }
