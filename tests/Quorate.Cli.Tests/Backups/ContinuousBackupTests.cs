@@ -98,6 +98,20 @@ public sealed class ContinuousBackupTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Deleted_increment_is_noticed_and_followed_by_a_base()
+    {
+        await StartNodeAsync();
+        await PutAndAwaitSaveAsync("a");
+        await PutAndAwaitSaveAsync("b");
+
+        _s3.Objects.TryRemove(Changes[0], out _);
+
+        await _log.AwaitAsync("is missing");
+        await _log.AwaitAsync("Saved the base");
+        Assert.Equal((3, 2), await MergeAsync());
+    }
+
+    [Fact]
     public async Task Retention_deletes_the_changes_with_their_backup_even_after_the_setting_is_removed()
     {
         await StartNodeAsync();

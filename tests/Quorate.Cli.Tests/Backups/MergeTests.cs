@@ -1,5 +1,6 @@
 using System.Formats.Tar;
 using System.IO.Compression;
+using System.Security.Cryptography;
 using System.Text;
 using System.Text.RegularExpressions;
 using Quorate.Cli.Tests.Fakes;
@@ -86,15 +87,44 @@ public sealed class MergeTests : IDisposable
         Assert.Matches($"snapshot merge .*{Regex.Escape(Path.GetFileName(_changes[1]))}.* after revision 5", run.Error);
     }
 
-    [Fact]
-    public async Task Branch_with_a_higher_revision_is_named()
+    [Theory]
+    [InlineData(null, "4:")]
+    [InlineData("3", "3:")]
+    public async Task Branch_after_a_rollback_is_merged_and_the_other_is_named(string? at, string expected)
     {
-        File.Copy(_changes[0], _changes[0].Replace("00000001-", "00000099-"));
+        File.Move(_changes[0], _changes[0].Replace("00000001-", "00000099-"));
+
+        var run = await MergeAsync(_backup, at is null ? [] : ["--at", at]);
+
+        Assert.StartsWith(expected, Read(Describe));
+        Assert.Matches($"revision fell from 7 .*{Regex.Escape(Path.GetFileName(_changes[3]))}", run.Error);
+    }
+
+    [Fact]
+    public async Task Backup_of_another_member_is_named_if_its_changes_reach_further()
+    {
+        var failedFirst = Regex.Replace(_backup, "quorate-[0-9a-f]{16}-2027", $"quorate-{1:x16}-2027");
+        File.Copy(_backup, failedFirst);
+
+        var run = await MergeAsync(failedFirst);
+
+        Assert.Matches($"later writes, up to revision 7 .*{Regex.Escape(Path.GetFileName(_backup))}", run.Error);
+        Assert.DoesNotContain("later writes", (await MergeAsync(_backup)).Error);
+    }
+
+    [Fact]
+    public async Task Increment_of_a_newer_format_is_an_error()
+    {
+        // The bucket "quorate" has one entry: the version "1", then the revision 7.
+        var bytes = await File.ReadAllBytesAsync(_changes[3]);
+        bytes[bytes.AsSpan().IndexOf<byte>([(byte)'1', 0, 0, 0, 0, 0, 0, 0, 7])] = (byte)'2';
+        SHA256.HashData(bytes.AsSpan(..^SHA256.HashSizeInBytes), bytes.AsSpan(^SHA256.HashSizeInBytes));
+        await File.WriteAllBytesAsync(_changes[3], bytes);
 
         var run = await MergeAsync(_backup);
 
-        Assert.StartsWith("4:", Read(Describe));
-        Assert.Contains($"{Path.GetFileName(_changes[3])} is older but has the higher revision 7", run.Error);
+        Assert.Equal(1, run.ExitCode);
+        Assert.Contains("from a newer version", run.Error);
     }
 
     [Fact]
@@ -103,7 +133,7 @@ public sealed class MergeTests : IDisposable
         var run = await MergeAsync(_backup, "--at", "8");
 
         Assert.Equal((2, false), (run.ExitCode, File.Exists(_output)));
-        Assert.Contains("revisions 1 to 7", run.Error);
+        Assert.Contains("after the last revision, 7", run.Error);
     }
 
     [Fact]

@@ -76,6 +76,21 @@ public sealed class BackupRetentionTests : IAsyncLifetime
         Assert.Single(changes);
     }
 
+    [Fact]
+    public void Changes_delete_no_backup_and_leave_space_for_the_next()
+    {
+        var catalog = NewCatalog(keep: 9, _ => new DiskRoom(FreeBytes, 100 * MiB));
+        Save(catalog, revision: 1, bytes: 20 * MiB);
+        Save(catalog, revision: 2, bytes: 20 * MiB);
+        var folder = (Destination)_destination.ChangesOf(_destination.Files.Keys.Last());
+        folder.NextBytes = 15 * MiB;
+
+        // 60 MiB are free, and 30 must stay free for the data.
+        Assert.Throws<IOException>(() => catalog.WriteChanges(folder, "base", [([], folder.NextBytes)], default));
+
+        Assert.Equal([1, 2], Revisions);
+    }
+
     // The test tracks which writes each backup holds. Every simulated restore produces the same member and cluster ids,
     // as happens when an operator repeats the same restore command.
     [Fact]

@@ -24,6 +24,9 @@ internal sealed class ChainReader(
 
     public int Increments => _newestFirst.Count;
 
+    /// <summary>Whether the chain begins with a base, and not with the backup.</summary>
+    public bool HasBase { get; private set; }
+
     /// <summary>Returns the state of a file, or of the backup if that is null. It is valid until disposal.</summary>
     /// <exception cref="CommandException">A file is missing, damaged or unreadable.</exception>
     public BackupState Read(ChangesName? last)
@@ -41,6 +44,7 @@ internal sealed class ChainReader(
             }
         }
 
+        HasBase = name is not null;
         var first = ReadFirst(name, link);
         return IncrementFile.Merge(first, [.. Enumerable.Reverse(_newestFirst)]);
     }
@@ -110,7 +114,9 @@ internal sealed class ChainReader(
             return "without another copy of it, restore the backup alone, which loses the later changes";
         }
 
-        var merge = MergeRequest.Suggest(folder.PathOf(earlier), request.Output, request.KeyFile, context);
-        return $"without another copy of it, run `{merge}`, which loses the changes after revision {earlier.Revision}";
+        var result = earlier.Revision > broken.Revision
+            ? "has the history from before a rollback of the disks instead"
+            : $"loses the changes after revision {earlier.Revision}";
+        return $"without another copy of it, run `{request.Suggest(folder.PathOf(earlier), context)}`, which {result}";
     }
 }

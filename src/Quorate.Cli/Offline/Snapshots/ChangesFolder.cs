@@ -42,7 +42,7 @@ internal sealed class ChangesFolder : IDisposable
     public string Location => _folder.PathOf("");
 
     /// <summary>Tells the user of a restore about later changes. A folder that cannot be listed is no error.</summary>
-    public static void NoteUnmerged(string source, string output, string? keyFile, CliContext context)
+    public static void NoteUnmerged(string source, IBackupCipher? cipher, string? keyFile, CliContext context)
     {
         var name = Path.GetFileName(source);
         if (BackupName.Parse(name) is null && ChangesName.Parse(name) is null && !SnapshotInput.IsPath(source))
@@ -55,11 +55,15 @@ internal sealed class ChangesFolder : IDisposable
             using var folder = new ChangesFolder(source, context);
             if (ChangesName.Of(folder.List()) is [.., var newest] && newest != folder.Named)
             {
+                // The key may have been rotated since the backup.
+                var merge = new MergeRequest(
+                    source, MergeRequest.DefaultOutput(cipher is not null || newest.KeyId is not null), cipher,
+                    newest.KeyId is null || newest.KeyId == cipher?.KeyId ? keyFile : $"FILE-OF-KEY-{newest.KeyId}");
                 var from = folder.Named is null ? source : folder.PathOf(newest);
                 context.Error.WriteLine(TerminalText.Escape(
                     $"note: this restore omits later changes, up to revision {newest.Revision} of "
                     + $"{newest.TakenAt.UtcDateTime:s}Z; to keep them, run "
-                    + $"`{MergeRequest.Suggest(from, output, keyFile, context)}` and restore that file instead"));
+                    + $"`{merge.Suggest(from, context)}` and restore that file instead"));
             }
         }
         catch (CommandException)
@@ -74,21 +78,28 @@ internal sealed class ChangesFolder : IDisposable
     public string PathOf(BackupName name) => _parent.PathOf(name.ToString());
 
     /// <exception cref="CommandException">The folder cannot be listed.</exception>
-    public IReadOnlyList<StoredFile> List()
-    {
-        try
-        {
-            return _folder.List(CancellationToken.None);
-        }
-        catch (Exception fault) when (fault is IOException or UnauthorizedAccessException)
-        {
-            throw new CommandException(fault.Message);
-        }
-    }
+    public IReadOnlyList<StoredFile> List() => List(_folder);
+
+    /// <summary>Lists the place of the backup.</summary>
+    public IReadOnlyList<StoredFile> ListBeside() => List(_parent);
+
+    public IReadOnlyList<StoredFile> ListChangesOf(BackupName backup) => List(_parent.ChangesOf(backup.ToString()));
 
     public Stream Open(ChangesName name) => _folder is S3Destination bucket
         ? bucket.Open(name.ToString(), CancellationToken.None)
         : new FileStream(PathOf(name), FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete);
 
     public void Dispose() => _parent.Dispose();
+
+    private static IReadOnlyList<StoredFile> List(IBackupDestination place)
+    {
+        try
+        {
+            return place.List(CancellationToken.None);
+        }
+        catch (Exception fault) when (fault is IOException or UnauthorizedAccessException)
+        {
+            throw new CommandException(fault.Message);
+        }
+    }
 }

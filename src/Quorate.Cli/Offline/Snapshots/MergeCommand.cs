@@ -62,19 +62,46 @@ internal static class MergeCommand
         var backup = BackupName.Parse(Path.GetFileName(request.Source));
         var last = folder.Named ?? FindLast(backup, names, point);
         using var chain = new ChainReader(context, request, folder, names);
-        var merged = chain.Read(last);
-        var revision = point is null ? merged.Revision.Value : Resolve(point, merged, last, folder, names, context);
+        var merged = request.Guard(() => chain.Read(last));
+        var revision = request.Guard(() => point is null ? merged.Revision.Value : Resolve(point));
         Write(context, request, output, merged, new Revision(revision));
 
         var result = new Result(request.Output, revision, chain.Increments, last?.TakenAt ?? backup?.TakenAt)
         {
             Source = last is null ? request.Source : folder.PathOf(last),
+            HasBase = chain.HasBase,
         };
         var writer = output.IsStandardOutput ? context.Error : context.Out;
         writer.WriteLine(wantsJson ? result.ToJson() : TerminalText.Escape(result.Describe()));
-        foreach (var note in FindNotes(folder, files, isNewest: point is null && folder.Named is null))
+        var notes = new MergeNotes(folder, files, source => request.Suggest(source, context));
+        var others = point is null && folder.Named is null && result.TakenAt is { } takenAt
+            ? notes.OfOtherBackups(revision, takenAt)
+            : [];
+        foreach (var note in notes.OfFolder().Concat(others))
         {
             context.Error.WriteLine(TerminalText.Escape($"note: {note}"));
+        }
+
+        long Resolve(BackupPoint at)
+        {
+            if (at.Revision > merged.Revision.Value)
+            {
+                throw CommandException.Usage($"{AtOption} {at.Revision} is after the last revision, {merged.Revision}");
+            }
+
+            try
+            {
+                return at.Resolve(merged, AtOption, static _ => "");
+            }
+            catch (CommandException outside)
+            {
+                // The store was compacted beyond the point by the time of that file.
+                var advice = names.TakeWhile(name => last is not null && name != last).LastOrDefault() is { } earlier
+                    ? $"for the last state before that, at revision {earlier.Revision}, run "
+                        + $"`{request.Suggest(folder.PathOf(earlier), context)}`"
+                    : last is null ? "use an earlier backup" : "restore the backup itself for the state before that";
+                throw CommandException.Usage($"{outside.Message}; {advice}");
+            }
         }
     }
 
@@ -86,28 +113,12 @@ internal static class MergeCommand
             return null;
         }
 
-        return names.Find(name => Reaches(name.Revision, name.TakenAt)) ?? names.LastOrDefault();
+        // After a rollback, a revision occurs twice.
+        var candidates = point?.Revision is null ? names : names[MergeNotes.FindLastBranch(names)..];
+        return candidates.Find(name => Reaches(name.Revision, name.TakenAt)) ?? names.LastOrDefault();
 
         bool Reaches(long revision, DateTimeOffset takenAt) =>
             revision >= point?.Revision || takenAt.ToUnixTimeMilliseconds() > point?.UnixMs;
-    }
-
-    private static long Resolve(
-        BackupPoint point, BackupState merged, ChangesName? last, ChangesFolder folder, List<ChangesName> names,
-        CliContext context)
-    {
-        try
-        {
-            return point.Resolve(merged, AtOption, static _ => "");
-        }
-        catch (CommandException outside) when (last is not null && !(point.Revision > last.Revision))
-        {
-            // The store was compacted between two files, or by the time of this one.
-            var earlier = names.TakeWhile(name => name != last).LastOrDefault();
-            throw CommandException.Usage(
-                $"{outside.Message}; the file before {last} is "
-                + (earlier is null ? "the backup itself" : folder.PathOf(earlier)));
-        }
     }
 
     private static void Write(
@@ -150,34 +161,17 @@ internal static class MergeCommand
         }
     }
 
-    private static IEnumerable<string> FindNotes(ChangesFolder folder, IReadOnlyList<StoredFile> files, bool isNewest)
-    {
-        if (files.FirstOrDefault(static file => !file.Name.StartsWith('.') && ChangesName.Parse(file.Name) is null)
-            is { } unknown)
-        {
-            yield return $"{unknown.Name} in {folder.Location} was ignored, because Quorate did not name it";
-        }
-
-        var names = ChangesName.Of(files);
-        if (names is not [.., var newest])
-        {
-            yield return $"{folder.Location} has no changes; they are saved only with --backup-changes-interval";
-        }
-        else if (isNewest && names.MaxBy(static name => name.Revision) is { } top && top.Revision > newest.Revision)
-        {
-            yield return $"{folder.PathOf(top)} is older but has the higher revision {top.Revision}, as after a "
-                + "rollback of the disks; to keep its writes instead, merge that file";
-        }
-    }
-
     // TakenAt is that of the last file, and is unknown for a backup that was not scheduled.
     private sealed record Result(string Path, long Revision, int Increments, DateTimeOffset? TakenAt)
     {
         public required string Source { get; init; }
 
+        public required bool HasBase { get; init; }
+
         public string Describe() =>
-            $"Merged {Plural.Of(Increments, "increment")} into {(Path == "-" ? "standard output" : Path)} at revision "
-            + $"{Revision}{(TakenAt is { } time ? $"; the last file is from {time.UtcDateTime:s}Z" : "")}";
+            $"Merged {(HasBase ? "a base" : "the backup")} and {Plural.Of(Increments, "increment")} into "
+            + $"{(Path == "-" ? "standard output" : Path)} at revision {Revision}"
+            + (TakenAt is { } time ? $"; the last file is from {time.UtcDateTime:s}Z" : "");
 
         public string ToJson() => EtcdJson.Object(json =>
         {

@@ -14,11 +14,14 @@ namespace Quorate.Cli.Offline.Snapshots;
 /// <param name="KeyFile">The value of the key's option, for suggested commands; null if it was not given.</param>
 internal sealed record MergeRequest(string Source, string Output, IBackupCipher? Cipher, string? KeyFile)
 {
-    /// <summary>Returns the command that merges up to a file, for a user who gave this key.</summary>
-    public static string Suggest(string source, string output, string? keyFile, CliContext context)
+    /// <summary>A name for the output in a suggested command.</summary>
+    public static string DefaultOutput(bool isEncrypted) => isEncrypted ? "merged.db.gpg" : "merged.db";
+
+    /// <summary>Returns the command that does this merge from another source.</summary>
+    public string Suggest(string source, CliContext context)
     {
-        string[] key = keyFile is null ? [] : [$"--{BackupKeyFile.Flag}", keyFile];
-        return ShellLine.Of(context.Called, ["snapshot", "merge", source, output, .. key]);
+        string[] key = KeyFile is null ? [] : [$"--{BackupKeyFile.Flag}", KeyFile];
+        return ShellLine.Of(context.Called, ["snapshot", "merge", source, Output, .. key]);
     }
 
     /// <exception cref="CommandException">The merge cannot read its source, or would replace its input.</exception>
@@ -27,6 +30,11 @@ internal sealed record MergeRequest(string Source, string Output, IBackupCipher?
         if (Source == "-")
         {
             throw CommandException.Usage("BACKUP cannot be a pipe, because its changes are in a folder beside it");
+        }
+
+        if (Source.TrimEnd('/', '\\').EndsWith(ChangesName.FolderSuffix, StringComparison.Ordinal))
+        {
+            throw CommandException.Usage($"{Source} is a changes folder: name the backup beside it, or a file in it");
         }
 
         var name = Path.GetFileName(Output);
@@ -47,7 +55,7 @@ internal sealed record MergeRequest(string Source, string Output, IBackupCipher?
             IfDamaged = ifDamaged,
         };
 
-    /// <summary>Turns a failure to write the output into an error for the user.</summary>
+    /// <summary>Turns a failure to build or write the output into an error for the user.</summary>
     public T Guard<T>(Func<T> write)
     {
         try

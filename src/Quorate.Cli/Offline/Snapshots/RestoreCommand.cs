@@ -52,8 +52,7 @@ internal static class RestoreCommand
                 var cluster = Restore(context, state, member);
                 if (state.Revision >= backup.Revision)
                 {
-                    var merged = cipher is null ? "merged.db" : "merged.db.gpg";
-                    ChangesFolder.NoteUnmerged(path, merged, parsed.GetValue(key), context);
+                    ChangesFolder.NoteUnmerged(path, cipher, parsed.GetValue(key), context);
                 }
 
                 if (backup.State.HasStaleExtras)

@@ -63,10 +63,9 @@ internal sealed class SnapshotInput(
     {
         if (ChangesName.Parse(Path.GetFileName(source)) is { IsBase: false })
         {
-            var merged = cipher is null ? "merged.db" : "merged.db.gpg";
+            var merge = new MergeRequest(source, MergeRequest.DefaultOutput(cipher is not null), cipher, KeyFile: null);
             throw new CommandException(
-                $"{Name} is an increment: first turn it into a backup with "
-                + $"`{MergeRequest.Suggest(source, merged, keyFile: null, context)}`");
+                $"{Name} is an increment: first turn it into a backup with `{merge.Suggest(source, context)}`");
         }
 
         using var file = Open();

@@ -88,7 +88,7 @@ internal sealed partial class BackupCatalog(
 
         // If the save throws, the file may exist all the same. Refresh then finds its size.
         _unverified[file] = 0;
-        var saved = AddVerified(name, Write(destination, file, pieces, cancellationToken));
+        var saved = AddVerified(name, Write(destination, file, pieces, MakeSpace, cancellationToken));
         LogSaved(logger, destination.PathOf(file), revision, saved.Bytes);
         VerifyFailedSaves(cancellationToken);
 
@@ -100,26 +100,21 @@ internal sealed partial class BackupCatalog(
         DeleteExpired();
         return saved;
 
+        void MakeSpace(long bytes) => Evict(space?.PlanFor(bytes, _history) ?? [], cancellationToken);
+
         bool IsAbandoned(string unfinished) => BackupName.Parse(unfinished) is { } other
             && (other.Member == status.Raft.Self || IsOwn(other, status) || now - other.TakenAt > AbandonedAfter);
     }
 
-    /// <summary>Stores and verifies a file within the limits on disk space, and returns its size.</summary>
-    public long Write(
+    /// <summary>
+    /// Stores and verifies a base or an increment, and returns its size. It deletes no backup for that, and leaves disk
+    /// space for the next one, because only that can end the newest changes folder.
+    /// </summary>
+    public long WriteChanges(
         IBackupDestination folder, string file, IEnumerable<(byte[] Bytes, long Remaining)> pieces,
-        CancellationToken cancellationToken)
-    {
-        var expectedBytes = 0L;
-        var measured = pieces.Select(piece =>
-        {
-            expectedBytes = Math.Max(expectedBytes, piece.Bytes.Length + piece.Remaining);
-            return piece;
-        });
-        return folder.Save(
-            file,
-            target => options.Content.Write(file, target, content => Copy(measured, content, cancellationToken)),
-            () => expectedBytes, cancellationToken);
-    }
+        CancellationToken cancellationToken) => Write(
+        folder, file, pieces, bytes => space?.PlanFor(bytes + (Latest?.Bytes ?? 0), new BackupHistory([])),
+        cancellationToken);
 
     /// <summary>Continues to delete the backups that the last save found expired. A failure ends that.</summary>
     public void DeleteExpired() => DeleteBestEffort(() =>
@@ -196,21 +191,36 @@ internal sealed partial class BackupCatalog(
         }
     }
 
+    private long Write(
+        IBackupDestination folder, string file, IEnumerable<(byte[] Bytes, long Remaining)> pieces,
+        Action<long> requireSpace, CancellationToken cancellationToken)
+    {
+        var expectedBytes = 0L;
+        var measured = pieces.Select(piece =>
+        {
+            expectedBytes = Math.Max(expectedBytes, piece.Bytes.Length + piece.Remaining);
+            return piece;
+        });
+        return folder.Save(
+            file,
+            target => options.Content.Write(file, target, content => Copy(measured, content, requireSpace)),
+            () => expectedBytes, cancellationToken);
+    }
+
     // Checks the free disk space repeatedly while copying, because this node and other members also write to the disk.
-    private void Copy(
-        IEnumerable<(byte[] Bytes, long Remaining)> pieces, Stream target, CancellationToken cancellationToken)
+    private void Copy(IEnumerable<(byte[] Bytes, long Remaining)> pieces, Stream target, Action<long> requireSpace)
     {
         // Start at the threshold, so that the first check comes before the first write.
         var unmeasured = MeasureEveryBytes;
         foreach (var (bytes, remaining) in pieces)
         {
             unmeasured += bytes.Length;
-            if (space is not null && unmeasured >= MeasureEveryBytes)
+            if (unmeasured >= MeasureEveryBytes)
             {
                 // The final size of a gzip backup is unknown. For such a backup, require only enough space to keep
                 // writing until free space is next measured.
                 var needed = bytes.Length + (options.Gzip ? Math.Min(remaining, MeasureEveryBytes) : remaining);
-                Evict(space.PlanFor(needed, _history), cancellationToken);
+                requireSpace(needed);
                 unmeasured = 0;
             }
 

@@ -20,18 +20,24 @@ internal sealed partial class ChangesWriter(
     // Between two bases it waits this multiple of the time that the first took.
     private const int BasePauseFactor = 10;
 
+    // The folder is listed again after this many attempts, to notice files that someone has deleted.
+    private const int SavesPerInspection = 6;
+
     // A base can fail after a long timeout, which says nothing about its cost.
     private static readonly TimeSpan FailedBasePauseMax = TimeSpan.FromMinutes(1);
 
     // This leaves time for a backup or a base, during which no increments are saved.
     private static readonly TimeSpan OverdueGrace = TimeSpan.FromMinutes(5);
 
+    // The files that a merge of the last one needs from the folder.
+    private readonly List<string> _chain = [];
     private readonly long _started = time.GetTimestamp();
     private ChainEnd? _last;
     private Term _term;
     private long _number;
     private TimeSpan _dueAt;
     private TimeSpan _baseAllowedAt;
+    private int _savesSinceInspection;
 
     // The file of a failed attempt, which may exist all the same.
     private string? _unverified;
@@ -84,6 +90,7 @@ internal sealed partial class ChangesWriter(
     public void OnBackupSaved(BackupName name, OpenBackup source, DateTimeOffset openedAt)
     {
         _last = ChainEnd.Of(name.ToString(), name.ToString(), source);
+        _chain.Clear();
         _number = 0;
         _dueAt = TimeSpan.Zero;
         OnCurrent(_last, openedAt);
@@ -127,7 +134,7 @@ internal sealed partial class ChangesWriter(
             _last = null;
         }
 
-        if (_last is null || _error is not null)
+        if (_last is null || _error is not null || ++_savesSinceInspection >= SavesPerInspection)
         {
             Inspect(folder, stopping);
         }
@@ -157,10 +164,12 @@ internal sealed partial class ChangesWriter(
         }
         else
         {
-            catalog.Write(folder, name, folder.WhileWritableBy(member, source.ReadAfter(parent, stopping)), stopping);
+            var pieces = folder.WhileWritableBy(member, source.ReadAfter(parent, stopping));
+            catalog.WriteChanges(folder, name, pieces, stopping);
         }
 
         _unverified = null;
+        _chain.Add(name);
         _last = ChainEnd.Of(backup, name, source);
         OnCurrent(_last, openedAt);
     }
@@ -169,18 +178,19 @@ internal sealed partial class ChangesWriter(
     private void Inspect(IBackupDestination folder, CancellationToken stopping)
     {
         var files = folder.List(stopping);
-        var names = ChangesName.Of(files);
-        if (names is [.., var newest])
+        _savesSinceInspection = 0;
+        if (_last is not null && _chain.Except(files.Select(static file => file.Name)).FirstOrDefault() is { } missing)
         {
-            _number = Math.Max(_number, newest.Number);
+            LogMissing(logger, folder.PathOf(missing));
+            _last = null;
+            _saved = null;
+        }
+        else if (ChangesName.Of(files) is [.., var newest])
+        {
             _saved ??= new SavedChanges(newest.Revision, newest.TakenAt);
         }
 
-        var isLastListed = _last?.File.Name == _last?.Backup || files.Any(file => file.Name == _last?.File.Name);
-        if (!isLastListed)
-        {
-            _last = null;
-        }
+        _number = ChangesName.Of(files).Select(static name => name.Number).Append(_number).Max();
 
         // Do not add files to a destination that accepts them, but cannot return them.
         if (files.FirstOrDefault(file => file.Name == _unverified) is { } left)
@@ -209,8 +219,15 @@ internal sealed partial class ChangesWriter(
         {
             catalog.DeleteBestEffort(() =>
                 folder.DeleteUnfinished(static other => ChangesName.Parse(other) is not null, stopping));
-            var bytes = catalog.Write(folder, name, folder.WhileWritableBy(member, source.Read(stopping)), stopping);
+            var pieces = folder.WhileWritableBy(member, source.Read(stopping));
+            var bytes = catalog.WriteChanges(folder, name, pieces, stopping);
             pauseMax = TimeSpan.MaxValue;
+            _chain.Clear();
+            if (_saved?.Revision > source.Revision.Value)
+            {
+                LogRolledBack(logger, folder.PathOf(""), _saved.Revision, source.Revision.Value);
+            }
+
             Interlocked.Increment(ref _bases);
             LogBase(logger, folder.PathOf(name), bytes, cause);
         }
@@ -249,6 +266,15 @@ internal sealed partial class ChangesWriter(
     [LoggerMessage(
         2276, LogLevel.Information, "Saved the base {Path} ({Bytes} bytes) instead of an increment, because {Cause}.")]
     private static partial void LogBase(ILogger logger, string path, long bytes, string cause);
+
+    [LoggerMessage(2268, LogLevel.Warning, "{Path} is missing, so the changes after it cannot be merged.")]
+    private static partial void LogMissing(ILogger logger, string path);
+
+    [LoggerMessage(
+        2269, LogLevel.Warning,
+        "{Folder} has changes up to revision {Saved}, but the store is at {Revision}, as after a disk rollback. "
+        + "To keep the lost writes, copy that folder and its backup elsewhere before retention deletes them.")]
+    private static partial void LogRolledBack(ILogger logger, string folder, long saved, long revision);
 
     [LoggerMessage(2277, LogLevel.Error, "The continuous backup failed: {Reason}. Retrying every {Seconds} s.")]
     private static partial void LogFailed(ILogger logger, Exception? exception, string reason, long seconds);
