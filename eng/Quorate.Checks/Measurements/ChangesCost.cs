@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Runtime.InteropServices;
 using Quorate.Protocol;
 
@@ -7,11 +6,13 @@ namespace Quorate.Checks;
 /// <summary>
 /// Measures what continuous backups to SeaweedFS cost three nodes with --keys keys and --rate puts a second. Turns
 /// with and without --backup-changes-interval 10s alternate, each after a restart and after the base that follows it.
-/// It reports the p99 of the puts, and the uploaded bytes per put. It fails only if a request fails.
+/// It reports the p99 of the puts, and the uploaded bytes per put. Then it merges generated chains of --increments
+/// files and of a tenth as many. It fails only if a request or a merge fails.
 /// </summary>
 internal sealed class ChangesCost(CheckContext context) : ICheck
 {
-    private const int ValueBytes = 256, S3PortOffset = 100;
+    private const int ValueBytes = 256, S3PortOffset = 100, PutsPerIncrement = 100;
+    private const string Generator = "bench/Quorate.Benchmarks";
     private const string Prefix = "cost", Url = $"s3://{S3Server.Bucket}/{Prefix}";
 
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(5), WarmUp = TimeSpan.FromSeconds(3);
@@ -20,6 +21,7 @@ internal sealed class ChangesCost(CheckContext context) : ICheck
     private readonly int _rate = Math.Clamp(context.Number("--rate", 1000), 1, 10_000);
     private readonly int _seconds = Math.Max(10, context.Number("--seconds", 30));
     private readonly int _rounds = Math.Max(1, context.Number("--rounds", 3));
+    private readonly int _increments = Math.Max(10, context.Number("--increments", 10_000));
     private readonly bool _keep = context.Switch("--keep");
 
     public async Task<string?> FindSkipReasonAsync() => await Prerequisites.LinuxAsync()
@@ -45,6 +47,7 @@ internal sealed class ChangesCost(CheckContext context) : ICheck
         await cluster.StopAllAsync();
         var report = await BeginReportAsync(without, with);
         await ReportFilesAsync(report, s3, build);
+        await ReportLongChainsAsync(report);
         report.End();
         return without.Failures + with.Failures == 0;
 
@@ -107,15 +110,42 @@ internal sealed class ChangesCost(CheckContext context) : ICheck
             .Select(static pair =>
                 (Puts: RevisionOf(pair.Second.Key) - RevisionOf(pair.First.Key), Bytes: pair.Second.Value))
             .ToList();
-        var clock = Stopwatch.StartNew();
-        var merge = build.CommandLine("snapshot", "merge", $"{Url}/{backup}", Path.Combine(context.Folder, "all.db"));
-        await Checkout.RunAsync(merge[0], merge[1..]);
+        var merge = await MergeAsync(build, $"{Url}/{backup}");
         report.Line();
         report.Line($"- {steps.Count} increments hold {steps.Sum(static step => step.Puts):N0} puts, in "
             + $"{steps.Sum(static step => step.Bytes) / steps.Sum(static step => step.Puts)} bytes per put.");
         report.Line($"- A base has {files.Values.Max() / 1e6:F0} MB. Merging the last one and its increments takes "
-            + $"{clock.Elapsed.TotalSeconds:F0} s.");
+            + $"{merge.Time.TotalSeconds:F0} s and {merge.PeakBytes >> 20} MiB.");
 
         static long RevisionOf(string name) => long.Parse(name.Split("-r")[1].Split('.')[0]);
+    }
+
+    private async Task ReportLongChainsAsync(Report report)
+    {
+        await Checkout.RunAsync("dotnet", "build", Generator, "-v", "quiet", "-p:RunAnalyzers=false");
+        report.Line();
+        report.Line($"Merges of generated increments in a directory, each with {PutsPerIncrement} puts:");
+        report.Line();
+        report.Line("| increments | input, MB | seconds | peak anonymous memory, MiB |");
+        report.Line("|--:|--:|--:|--:|");
+        foreach (var count in new[] { _increments / 10, _increments })
+        {
+            var folder = new DirectoryInfo(Path.Combine(context.Folder, "chain"));
+            var backup = await Checkout.RunAsync(
+                "dotnet", "run", "--no-build", "--project", Generator, "chain", folder.FullName, $"{count}",
+                $"{PutsPerIncrement}");
+            var bytes = folder.EnumerateFiles("*", SearchOption.AllDirectories).Sum(static file => file.Length);
+            var merge = await MergeAsync(context.Build, backup.Trim());
+            report.Line($"| {count:N0} | {bytes / 1e6:F0} | {merge.Time.TotalSeconds:F1} | {merge.PeakBytes >> 20} |");
+            folder.Delete(recursive: true);
+        }
+    }
+
+    private async Task<MeasuredCommand> MergeAsync(Build build, string backup)
+    {
+        var output = Path.Combine(context.Folder, "merged.db");
+        var merge = await MeasuredCommand.RunAsync(build.CommandLine("snapshot", "merge", backup, output));
+        File.Delete(output);
+        return merge.Succeeded();
     }
 }
