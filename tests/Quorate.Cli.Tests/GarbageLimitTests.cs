@@ -20,10 +20,7 @@ public sealed class GarbageLimitTests
         for (var check = 0; check < 70; check++)
         {
             bytes += MiB;
-            if (limit.IsExceeded())
-            {
-                limit.Collect();
-            }
+            limit.Check();
         }
 
         Assert.Equal(expected, collections);
@@ -32,14 +29,14 @@ public sealed class GarbageLimitTests
     [Fact]
     public void Growth_that_survives_causes_only_one_collection()
     {
-        var bytes = 10 * MiB;
-        var limit = new GarbageLimit(() => bytes, static () => true, static () => { });
-        Assert.False(limit.IsExceeded());
+        var (bytes, collections) = (10 * MiB, 0);
+        var limit = new GarbageLimit(() => bytes, static () => true, () => collections++);
+        limit.Check();
 
         bytes += 20 * MiB;
-        Assert.True(limit.IsExceeded());
-        limit.Collect();
+        limit.Check();
+        limit.Check();
 
-        Assert.False(limit.IsExceeded());
+        Assert.Equal(1, collections);
     }
 }

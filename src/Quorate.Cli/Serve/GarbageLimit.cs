@@ -8,7 +8,7 @@ namespace Quorate.Cli.Serve;
 /// double between full collections, and does not plan for the store's native memory.
 /// </summary>
 /// <param name="measureHeap">Returns the size of all objects, including garbage.</param>
-/// <param name="isMemoryShort">Whether the process is close to its limit.</param>
+/// <param name="isMemoryShort">Measures whether the process is close to its limit, which reads a file.</param>
 /// <param name="collect">Collects all garbage and returns the free memory to the system.</param>
 internal sealed class GarbageLimit(Func<long> measureHeap, Func<bool> isMemoryShort, Action collect)
 {
@@ -18,33 +18,44 @@ internal sealed class GarbageLimit(Func<long> measureHeap, Func<bool> isMemorySh
     // A larger heap is left to the runtime, because the pause grows with the number of objects.
     private const long HeapBytesMax = 96 << 20;
 
-    // Large values leave several times their size in buffers, so a burst can fill the limit in a tenth of a second.
-    private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(10);
+    // The process is measured only after the heap has changed by this much.
+    private const long StepBytes = 2 << 20;
 
     private long _smallestBytes = long.MaxValue;
+    private long _measuredBytes;
 
-    /// <summary>Watches this process's heap until disposed.</summary>
-    public static IDisposable Start(IHostedMember member, TimeProvider time)
+    /// <summary>
+    /// Checks this process's heap after each tick, on the node loop. A burst of large values can fill the limit before
+    /// a busy thread pool runs a timer, and a collection pauses the node loop on whichever thread it runs.
+    /// </summary>
+    public static void Watch(IHostedMember member)
     {
         var limit = new GarbageLimit(
             static () => GC.GetTotalMemory(forceFullCollection: false),
-            static () => ProcessMemory.MeasureHeadroomBytes() < 0,
+            static () => ProcessMemory.MeasureHeadroomBytesNow() < 0,
             new IdleCollector.ProcessHeap().Collect);
-        return new StatusTimer(member, time, Interval, limit.IsExceeded, limit.Collect);
+        member.TryObserveStatus(limit.Check);
     }
 
-    /// <summary>Whether memory is short, and the heap has grown enough for a collection to help.</summary>
-    public bool IsExceeded()
+    /// <summary>Collects if memory is short, and the heap has grown enough for that to help.</summary>
+    public void Check()
     {
         var bytes = measureHeap();
         _smallestBytes = Math.Min(_smallestBytes, bytes);
-        return bytes - _smallestBytes >= GrowthBytesMax && _smallestBytes <= HeapBytesMax && isMemoryShort();
-    }
+        var canHelp = bytes - _smallestBytes >= GrowthBytesMax && _smallestBytes <= HeapBytesMax;
+        if (!canHelp || Math.Abs(bytes - _measuredBytes) < StepBytes)
+        {
+            return;
+        }
 
-    /// <summary>Runs a full collection. What survives it no longer counts as growth.</summary>
-    public void Collect()
-    {
-        collect();
-        _smallestBytes = measureHeap();
+        _measuredBytes = bytes;
+        if (isMemoryShort())
+        {
+            collect();
+
+            // What survives no longer counts as growth.
+            _smallestBytes = measureHeap();
+            _measuredBytes = _smallestBytes;
+        }
     }
 }

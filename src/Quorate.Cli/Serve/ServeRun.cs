@@ -65,8 +65,7 @@ internal sealed class ServeRun(ServeSettings start, bool verbose, TextWriter err
             var server = await StartAsync(loggers, stop.Token);
             using var collector = IdleCollector.Start(
                 server.Host, server.Services.Supervisor.TimersFor("idle garbage collection"));
-            using var garbageLimit = GarbageLimit.Start(
-                server.Host, server.Services.Supervisor.TimersFor("garbage collection"));
+            GarbageLimit.Watch(server.Host);
             var guest = Guest?.Invoke(server, stop.Token);
             await Task.WhenAny(server.Stopped, guest ?? parentGone);
             if (guest is not null)

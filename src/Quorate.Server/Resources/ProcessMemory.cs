@@ -19,10 +19,16 @@ internal static class ProcessMemory
     /// </summary>
     public static long MeasureHeadroomBytes()
     {
-        if (Environment.TickCount64 is var now && now >= Volatile.Read(ref _measureAgainAt)
-            && LimitBytes.Value is { } limit)
+        var isRecent = Environment.TickCount64 < Volatile.Read(ref _measureAgainAt);
+        return isRecent ? Volatile.Read(ref _headroomBytes) : MeasureHeadroomBytesNow();
+    }
+
+    /// <summary>Like <see cref="MeasureHeadroomBytes"/>, but never reuses a result.</summary>
+    public static long MeasureHeadroomBytesNow()
+    {
+        if (LimitBytes.Value is { } limit)
         {
-            Volatile.Write(ref _measureAgainAt, now + ReuseMilliseconds);
+            Volatile.Write(ref _measureAgainAt, Environment.TickCount64 + ReuseMilliseconds);
             Volatile.Write(ref _headroomBytes, (limit / 4 * 3) - Environment.WorkingSet);
         }
 

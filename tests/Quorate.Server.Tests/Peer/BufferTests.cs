@@ -119,4 +119,31 @@ public sealed class BufferTests
 
         Assert.True(isWhole);
     }
+
+    // The test keeps each buffer alive, so that a garbage collection cannot free it.
+    [Fact]
+    public void Buffers_that_were_given_up_after_a_large_frame_are_reused_for_the_next()
+    {
+        var frame = new byte[1_400_000];
+        var (output, input) = (new OutputBuffer(Array.MaxLength), new InputBuffer(bytesMax: 8 << 20));
+        HashSet<Memory<byte>> sent = [], received = [];
+        for (var count = 0; count < 5; count++)
+        {
+            Assert.True(output.TryAdd(frame));
+            sent.Add(output.Next());
+            output.Sent(frame.Length);
+            Assert.True(output.Next().IsEmpty);
+
+            while (input.Filled.Length < frame.Length)
+            {
+                input.Came(Math.Min(input.Free().Length, frame.Length - input.Filled.Length));
+            }
+
+            received.Add(input.Free());
+            input.Used(frame.Length);
+            Assert.Equal((0, 0), (output.Capacity, input.Capacity));
+        }
+
+        Assert.Equal((1, 1), (sent.Count, received.Count));
+    }
 }

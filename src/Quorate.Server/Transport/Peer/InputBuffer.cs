@@ -14,6 +14,7 @@ internal sealed class InputBuffer(int bytesMax, int firstBytes = InputBuffer.Fir
 
     private const int KeptBytesMax = 1024 * 1024;
     private byte[] _bytes = [];
+    private SpareBuffer _spare;
     private int _start;
     private int _end;
 
@@ -86,6 +87,7 @@ internal sealed class InputBuffer(int bytesMax, int firstBytes = InputBuffer.Fir
         _end = 0;
         if (_bytes.Length > KeptBytesMax)
         {
+            _spare.Keep(_bytes);
             _bytes = [];
         }
 
@@ -99,7 +101,7 @@ internal sealed class InputBuffer(int bytesMax, int firstBytes = InputBuffer.Fir
     {
         var filled = _end - _start;
         var mustGrow = filled > _bytes.Length / 2 && _bytes.Length < bytesMax;
-        var grown = mustGrow ? new byte[Math.Min(bytesMax, 2L * _bytes.Length)] : _bytes;
+        var grown = mustGrow ? _spare.Take((int)Math.Min(bytesMax, 2L * _bytes.Length)) : _bytes;
         Filled.CopyTo(grown);
         _bytes = grown;
         _start = 0;

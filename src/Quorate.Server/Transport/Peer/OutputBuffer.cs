@@ -21,6 +21,7 @@ internal sealed class OutputBuffer(int bytesMax, ArrayPool<byte>? pool = null)
 
     private byte[] _gathering = [];
     private byte[] _sending = [];
+    private SpareBuffer _spare;
     private int _gathered;
     private int _toSend;
     private int _sent;
@@ -104,16 +105,28 @@ internal sealed class OutputBuffer(int bytesMax, ArrayPool<byte>? pool = null)
             new($"sent {sent} bytes to a peer, but queued only {queued}");
     }
 
-    private static byte[] Kept(byte[] memory) => memory.Length <= KeptBytesMax ? memory : [];
+    private byte[] Kept(byte[] memory)
+    {
+        if (memory.Length <= KeptBytesMax)
+        {
+            return memory;
+        }
+
+        _spare.Keep(memory);
+        return [];
+    }
 
     private void Grow(int needed)
     {
         var length = (int)Math.Min(bytesMax, Math.Max(needed, 2L * _gathering.Length));
-        var larger = PoolFor(length)?.Rent(length) ?? new byte[length];
+        var larger = PoolFor(length)?.Rent(length) ?? Allocate(length);
         _gathering.AsSpan(0, _gathered).CopyTo(larger);
         Release(ref _gathering);
         _gathering = larger;
     }
+
+    // A few bytes must not take the spare buffer, which their connection would then be charged for.
+    private byte[] Allocate(int length) => length > PooledBytesMax ? _spare.Take(length) : new byte[length];
 
     private void Release(ref byte[] half)
     {
