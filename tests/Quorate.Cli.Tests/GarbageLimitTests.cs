@@ -6,31 +6,40 @@ public sealed class GarbageLimitTests
 {
     private const long MiB = 1 << 20;
 
-    // The heap gains 1 MiB of garbage before each of 70 checks.
+    // The heap gains 1 MiB of garbage before each of 70 checks, which are 10 ms apart.
     [Theory]
-    [InlineData(true, 20, 4)]
-    [InlineData(true, 200, 0)]
-    [InlineData(false, 20, 0)]
-    public void A_small_heap_is_collected_while_memory_is_short(bool isShort, long liveMiB, int expected)
+    [InlineData(0.8, 20, 1, 4)]
+    [InlineData(0.8, 20, 100, 1)]
+    [InlineData(0.9, 20, 100, 4)]
+    [InlineData(0.9, 200, 1, 0)]
+    [InlineData(0.7, 20, 1, 0)]
+    public void A_small_heap_is_collected_while_memory_is_short_and_sparingly_unless_that_is_urgent(
+        double use, long liveMiB, int pauseMs, int expected)
     {
-        var (bytes, collections) = (liveMiB * MiB, 0);
-        var limit = new GarbageLimit(
-            () => bytes, () => isShort, () => (bytes, collections) = (liveMiB * MiB, collections + 1));
+        var (bytes, collections, time) = (liveMiB * MiB, 0, new FakeTimeProvider());
+        var limit = new GarbageLimit(() => bytes, () => use, Collect, time);
 
         for (var check = 0; check < 70; check++)
         {
             bytes += MiB;
+            time.Advance(TimeSpan.FromMilliseconds(10));
             limit.Check();
         }
 
         Assert.Equal(expected, collections);
+
+        void Collect()
+        {
+            (bytes, collections) = (liveMiB * MiB, collections + 1);
+            time.Advance(TimeSpan.FromMilliseconds(pauseMs));
+        }
     }
 
     [Fact]
     public void Growth_that_survives_causes_only_one_collection()
     {
         var (bytes, collections) = (10 * MiB, 0);
-        var limit = new GarbageLimit(() => bytes, static () => true, () => collections++);
+        var limit = new GarbageLimit(() => bytes, static () => 1, () => collections++, TimeProvider.System);
         limit.Check();
 
         bytes += 20 * MiB;

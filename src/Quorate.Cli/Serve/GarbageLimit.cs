@@ -8,10 +8,15 @@ namespace Quorate.Cli.Serve;
 /// double between full collections, and does not plan for the store's native memory.
 /// </summary>
 /// <param name="measureHeap">Returns the size of all objects, including garbage.</param>
-/// <param name="isMemoryShort">Measures whether the process is close to its limit, which reads a file.</param>
+/// <param name="measureUse">Returns the resident share of the memory limit, which reads a file.</param>
 /// <param name="collect">Collects all garbage and returns the free memory to the system.</param>
-internal sealed class GarbageLimit(Func<long> measureHeap, Func<bool> isMemoryShort, Action collect)
+/// <param name="time">Times the pauses.</param>
+internal sealed class GarbageLimit(Func<long> measureHeap, Func<double> measureUse, Action collect, TimeProvider time)
 {
+    // Between these shares of the limit, collections leave the process this multiple of their pause to run.
+    private const double ShortShare = 3.0 / 4, UrgentShare = 7.0 / 8;
+    private const int RunFactor = 10;
+
     // Half of this is generation 0, which the runtime collects by itself.
     private const long GrowthBytesMax = 16 << 20;
 
@@ -23,6 +28,7 @@ internal sealed class GarbageLimit(Func<long> measureHeap, Func<bool> isMemorySh
 
     private long _smallestBytes = long.MaxValue;
     private long _measuredBytes;
+    private long _cheapAgainAt;
 
     /// <summary>
     /// Checks this process's heap after each tick, on the node loop. A burst of large values can fill the limit before
@@ -32,8 +38,7 @@ internal sealed class GarbageLimit(Func<long> measureHeap, Func<bool> isMemorySh
     {
         var limit = new GarbageLimit(
             static () => GC.GetTotalMemory(forceFullCollection: false),
-            static () => ProcessMemory.MeasureHeadroomBytesNow() < 0,
-            new IdleCollector.ProcessHeap().Collect);
+            ProcessMemory.MeasureResidentShare, new IdleCollector.ProcessHeap().Collect, TimeProvider.System);
         member.TryObserveStatus(limit.Check);
     }
 
@@ -49,9 +54,12 @@ internal sealed class GarbageLimit(Func<long> measureHeap, Func<bool> isMemorySh
         }
 
         _measuredBytes = bytes;
-        if (isMemoryShort())
+        var began = time.GetTimestamp();
+        if (measureUse() > (began >= _cheapAgainAt ? ShortShare : UrgentShare))
         {
             collect();
+            var ended = time.GetTimestamp();
+            _cheapAgainAt = ended + (RunFactor * (ended - began));
 
             // What survives no longer counts as growth.
             _smallestBytes = measureHeap();

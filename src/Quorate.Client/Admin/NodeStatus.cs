@@ -185,6 +185,9 @@ public sealed record NodeStatus
     /// <summary>Whether the node has an audit log that it cannot write.</summary>
     public bool AuditFailing { get; init; }
 
+    /// <summary>Whether puts have been waiting for seconds, because a checkpoint is not finishing.</summary>
+    public bool PutsStalled { get; init; }
+
     /// <summary>Whether the node serves no clients, because it runs on a copied or wiped data directory.</summary>
     public bool IdentityConflict { get; init; }
 

@@ -19,21 +19,18 @@ internal static class ProcessMemory
     /// </summary>
     public static long MeasureHeadroomBytes()
     {
-        var isRecent = Environment.TickCount64 < Volatile.Read(ref _measureAgainAt);
-        return isRecent ? Volatile.Read(ref _headroomBytes) : MeasureHeadroomBytesNow();
-    }
-
-    /// <summary>Like <see cref="MeasureHeadroomBytes"/>, but never reuses a result.</summary>
-    public static long MeasureHeadroomBytesNow()
-    {
-        if (LimitBytes.Value is { } limit)
+        if (Environment.TickCount64 is var now && now >= Volatile.Read(ref _measureAgainAt)
+            && LimitBytes.Value is { } limit)
         {
-            Volatile.Write(ref _measureAgainAt, Environment.TickCount64 + ReuseMilliseconds);
+            Volatile.Write(ref _measureAgainAt, now + ReuseMilliseconds);
             Volatile.Write(ref _headroomBytes, (limit / 4 * 3) - Environment.WorkingSet);
         }
 
         return Volatile.Read(ref _headroomBytes);
     }
+
+    /// <summary>The share of the limit that is resident now; 0 if the limit is unknown.</summary>
+    public static double MeasureResidentShare() => (double)Environment.WorkingSet / LimitBytes.Value ?? 0;
 
     /// <summary>
     /// The limit of the container, cgroup or job object, or else physical memory; null if the runtime does not know it.

@@ -59,8 +59,8 @@ internal sealed class ServiceLayer : IDisposable
         var rules = new UserRules(member, time);
         var tenants = new TenantSpace(rules, Rejections, Load, time);
         Limits = new UserLimits(rules, Rejections, reads, Memory, time);
-        var throttle = new WriteThrottle(inFlight => member.Space?.HasMemoryForPut(inFlight) != false, attempts, time);
-        var quota = new StoreQuota(member, tenants, quotaBytes, throttle);
+        Puts = new WriteThrottle(inFlight => member.Space?.HasMemoryForPut(inFlight) != false, attempts, time, logger);
+        var quota = new StoreQuota(member, tenants, quotaBytes, Puts);
         var authors = new Authors(guard);
         var admission = new WriteAdmission(member, Authorizer, authors, quota, backlog);
         var writes = new WritePipeline(
@@ -94,6 +94,9 @@ internal sealed class ServiceLayer : IDisposable
     }
 
     public TimeProvider Time { get; }
+
+    /// <summary>Makes puts wait for memory.</summary>
+    public WriteThrottle Puts { get; }
 
     /// <summary>The memory that clients may make this process hold.</summary>
     public MemoryBudget Memory { get; }

@@ -49,10 +49,13 @@ public sealed class BurstTests
             using var renewals = grpc.Lease.LeaseKeepAlive();
             await renewals.RequestStream.WriteAsync(new LeaseKeepAliveRequest { ID = lease.ID });
             Assert.True(await renewals.ResponseStream.MoveNext());
+            await Wait.UntilAsync(() => HasLogged(grpc, "a checkpoint is not finishing"));
+            Assert.Contains("\"putsStalled\":true", await grpc.Node.Client.GetStringAsync("/status"));
             Assert.False(waiting.IsCompleted);
 
             diskWorks.Set();
             Assert.Equal(HttpStatusCode.OK, (await waiting).Status);
+            Assert.Contains("\"putsStalled\":false", await grpc.Node.Client.GetStringAsync("/status"));
             Assert.Equal(HttpStatusCode.NotFound, (await grpc.Node.GetAsync("/key/late")).Status);
         }
         finally

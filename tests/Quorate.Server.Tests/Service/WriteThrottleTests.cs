@@ -1,3 +1,4 @@
+using Microsoft.Extensions.Logging.Abstractions;
 using Quorate.Server.Services;
 using Quorate.Server.Tests.Http;
 
@@ -17,7 +18,8 @@ public sealed class WriteThrottleTests
         var random = new Random(seed);
         using var member = new FakeMember();
         var time = TimeProvider.System;
-        var throttle = new WriteThrottle(static bytes => bytes < BoundBytes, new Attempts(member, time, default), time);
+        var throttle = new WriteThrottle(
+            static bytes => bytes < BoundBytes, new Attempts(member, time, default), time, NullLogger.Instance);
         var options = new CallOptions(Deadline.After(time, TimeSpan.FromMinutes(5)), Caller.Node);
         Assert.True(throttle.TryEnter(BoundBytes));
         var inFlight = new Queue<long>([BoundBytes]);
@@ -48,7 +50,8 @@ public sealed class WriteThrottleTests
         using var member = new FakeMember();
         using var gone = new CancellationTokenSource();
         var time = TimeProvider.System;
-        var throttle = new WriteThrottle(static bytes => bytes == 0, new Attempts(member, time, default), time);
+        var throttle = new WriteThrottle(
+            static bytes => bytes == 0, new Attempts(member, time, default), time, NullLogger.Instance);
         var patient = new CallOptions(Deadline.After(time, TimeSpan.FromMinutes(5)), Caller.Node);
         var hasty = patient with { Deadline = Deadline.After(time, TimeSpan.FromMilliseconds(20)) };
         Assert.True(throttle.TryEnter(1));

@@ -121,6 +121,7 @@ internal sealed class HealthReport
             (status.Alarms.Contains("CORRUPT"), "the CORRUPT alarm is raised; run `quorate alarm list`"),
             (status.Damaged is not null, "damaged files were found since startup; check the disk"),
             (status.NoSpace, "the disk is full"),
+            (status.PutsStalled, "puts are waiting for a checkpoint that is not finishing; check the disk"),
             (status.Backup?.IsFailing == true, "backups are failing or overdue; run `quorate status` for the cause"),
             (status.AuditFailing, "the audit log is losing events; run `quorate status` for the cause"),
             (quota > NearlyFull, $"the store uses {quota * 100:F0}% of its quota"),

@@ -99,6 +99,7 @@ internal sealed class StatusJson
     public DamageReport? Damaged => _status.Damage;
     public string? Trouble => _services.Cluster.OutageOf(_status)?.Message;
     public bool AuditFailing => _services.Audit?.Error is not null;
+    public bool PutsStalled => _services.Puts.IsStalled;
     public IEnumerable<string> WaitingFor => _status.WaitingFor;
     public BackupStatusJson? Backup => _services.Backups is { } backups ? BackupStatusJson.Of(backups) : null;
     public IEnumerable<CertificateJson> Certificates => (_security?.Tls.Expiries ?? [])
@@ -114,9 +115,11 @@ internal sealed class StatusJson
     public LevelJson? FeatureLevel => _figures?.Upgrade is not { } upgrade || _status.Members.Count == 0 ? null : new(
         upgrade.Level, upgrade.Supported, upgrade.State, upgrade.HeldBy.Select(NameOf).Order(StringComparer.Ordinal));
 
-    public IEnumerable<string> Warnings =>
-        new[] { MemoryWarning(), RoundTripWarning(), BackupStatusJson.WarningOf(_services.Backups), AuditWarning() }
-            .OfType<string>().Concat(_security?.Warnings ?? []);
+    public IEnumerable<string> Warnings => new[]
+    {
+        MemoryWarning(), PutsStalled ? WriteThrottle.StallWarning : null, RoundTripWarning(),
+        BackupStatusJson.WarningOf(_services.Backups), AuditWarning(),
+    }.OfType<string>().Concat(_security?.Warnings ?? []);
 
     private string NameOf(NodeId id) => LeaderInfo.NameOf(_status, id);
 

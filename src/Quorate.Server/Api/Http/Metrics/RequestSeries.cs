@@ -37,6 +37,7 @@ internal static class RequestSeries
             "Number of proposals that were rejected or whose outcome is unknown.", monitor.FailedProposals);
         page.Gauge(
             "quorate_audit_log_failing", "1 if the audit log cannot be written.", services.Audit?.Error is not null);
+        page.Gauge("quorate_puts_stalled", "1 while puts wait seconds for a checkpoint.", services.Puts.IsStalled);
         page.Counter("etcd_mvcc_range_total", "Number of range reads.", reads.All);
         page.Counter(
             "etcd_server_read_indexes_failed_total",
