@@ -1,5 +1,6 @@
 using Quorate.Node;
 using Quorate.Server;
+using Quorate.Storage;
 
 namespace Quorate.Cli.Serve;
 
@@ -37,9 +38,16 @@ internal sealed class GarbageLimit(Func<long> measureHeap, Func<double> measureU
     public static void Watch(IHostedMember member)
     {
         var limit = new GarbageLimit(
-            static () => GC.GetTotalMemory(forceFullCollection: false),
-            ProcessMemory.MeasureResidentShare, new IdleCollector.ProcessHeap().Collect, TimeProvider.System);
+            static () => GC.GetTotalMemory(forceFullCollection: false), ProcessMemory.MeasureResidentShare, Collect,
+            TimeProvider.System);
         member.TryObserveStatus(limit.Check);
+
+        // The C library can hold tens of megabytes of large values that the store has freed.
+        static void Collect()
+        {
+            new IdleCollector.ProcessHeap().Collect();
+            NativeHeap.Trim();
+        }
     }
 
     /// <summary>Collects if memory is short, and the heap has grown enough for that to help.</summary>

@@ -39,7 +39,7 @@ public sealed class ErrorsPageTests
         ## Command line
 
         For errors that arrive over gRPC, `--json` prints the code in the `--json` column, if there is one. A write with
-        an unknown outcome has the code `timeout`. etcd and older members send no code, so the command
+        an unknown outcome has the code `timeout`. etcd sends no code, so the command
         derives one from the message, and reports a full quota as `no_space`. The outcome of `not_found` is null.
 
         The command line adds `unreachable`, `tls_handshake_failed` and `bad_answer` (not a Quorate node), and uses

@@ -66,6 +66,25 @@ public sealed class BurstTests
     }
 
     [Fact]
+    public async Task Concurrent_large_puts_that_fit_in_the_memory_budget_are_not_rejected()
+    {
+        var grpc = await StartAsync(static node => node.Limits = node.Limits with { MemoryBudgetBytes = 32 * MiB });
+        try
+        {
+            for (var round = 0; round < 10; round++)
+            {
+                await Task.WhenAll(Enumerable.Range(0, 10).Select(key => PutLargeAsync(grpc, $"{key}")));
+            }
+
+            Assert.Equal(0, grpc.Node.Server.Services.Memory.Rejections);
+        }
+        finally
+        {
+            await grpc.DisposeAsync();
+        }
+    }
+
+    [Fact]
     public async Task Stalled_backups_that_hold_too_much_are_aborted_and_no_put_fails()
     {
         var grpc = await StartAsync(static node => node.MemoryLimitBytes = 32 * MiB);

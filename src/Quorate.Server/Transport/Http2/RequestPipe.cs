@@ -36,6 +36,9 @@ internal sealed class RequestPipe(Http2Client client, Http2Stream stream) : Pipe
     private long _examined;
     private long _allowed = NarrowBytes;
 
+    // The length of the whole body; 0 if it is unknown, and null before the first bytes.
+    private long? _announced;
+
     /// <summary>Appends received body bytes.</summary>
     public void Write(ReadOnlySpan<byte> bytes, bool isEnd)
     {
@@ -51,6 +54,7 @@ internal sealed class RequestPipe(Http2Client client, Http2Stream stream) : Pipe
                 return;
             }
 
+            _announced ??= stream.Direct is { IsStreaming: false } call ? call.AnnouncedLength(bytes) : 0;
             _pipe.Writer.Write(bytes);
             _hasEnded = isEnd;
             if (isEnd)
@@ -154,7 +158,9 @@ internal sealed class RequestPipe(Http2Client client, Http2Stream stream) : Pipe
             _hasPlace = await client.LargeMessages.WaitAsync(Patience, either.Token);
         }
 
-        await client.Sender.ExpectAsync(stream, WideBytes, either.Token);
+        // Reserving a whole window for each of a few messages would leave a small budget nothing for the next request.
+        var rest = (stream.Head.ContentLength ?? _announced ?? 0) - _examined;
+        await client.Sender.ExpectAsync(stream, rest is > 0 and < WideBytes ? (int)rest : WideBytes, either.Token);
     }
 
     private void LeavePlace()
