@@ -11,7 +11,8 @@ tls:
   clientCertAuth: true
 auth: {existingSecret: root}
 s3: {region: eu-west-1, endpoint: "https://s3.example.com", addressing: virtual, kmsKeyId: alias/a, existingSecret: s3}
-backup: {url: s3://backups/prod, keepDaily: 7, keepWeekly: 4, keySecret: backup-key, keyFile: prod.key}
+backup: {url: s3://backups/prod, keepDaily: 7, keepWeekly: 4, keySecret: backup-key, keyFile: prod.key,
+  changesInterval: 10s}
 restore: {from: s3://backups/prod/one.db.gz, deadline: "2020-01-01T00:00:00Z"}
 serviceAccount:
   annotations: {eks.amazonaws.com/role-arn: "arn:aws:iam::123456789012:role/backup"}

@@ -45,7 +45,11 @@ public sealed class AlertProcessTests : IDisposable
         await using var cluster = new TestKit.Cluster(_folder, Ports.TakeRow(30), nodes: 3, Build.UnderTest);
         foreach (var node in cluster.Nodes)
         {
-            cluster.Flags = ["--election-timeout=3000", $"--backup-dir={node.Data}-backups", "--backup-interval=1h"];
+            cluster.Flags =
+            [
+                "--election-timeout=3000", $"--backup-dir={node.Data}-backups", "--backup-interval=1h",
+                "--backup-changes-interval=10s",
+            ];
             cluster.Start(node);
         }
 
