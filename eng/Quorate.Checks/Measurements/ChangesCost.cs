@@ -68,6 +68,9 @@ internal sealed class ChangesCost(CheckContext context) : ICheck
             await Task.Delay(500);
             return (await cluster.Client.ReadMetricsAsync(leader.Url, default)).GetValueOrDefault(started) > 0;
         });
+
+        // SeaweedFS shares the nodes' disk. Otherwise the kernel would write out its copy of the base during the turn.
+        await Checkout.RunAsync("sync");
         await Task.Delay(WarmUp);
 
         load.Clients = [.. cluster.Nodes.Select(node => new KV.KVClient(cluster.OpenChannel(node)))];
