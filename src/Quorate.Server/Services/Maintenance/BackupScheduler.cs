@@ -182,6 +182,9 @@ internal sealed partial class BackupScheduler(
         var openedAt = time.GetUtcNow();
         using var backup = Open(stopping);
 
+        // An election that ended while the destination was being listed must not discard the chain that begins here.
+        Changes?.FollowLeadership();
+
         // Check again: leadership and the revision may have changed while the view was being opened.
         if (!IsStandby && IsDue(backup.Revision.Value))
         {
