@@ -270,12 +270,6 @@ public sealed class ReadView : IDisposable
         ReadVersions(static (_, _) => true).Select(static one => one.Version);
 
     /// <summary>
-    /// Lists all stored key versions, with the length of each value instead of its content. It needs no disk reads.
-    /// </summary>
-    internal IEnumerable<(KeyVersion Version, int ValueLength)> ReadVersionLengths() =>
-        ReadVersions(static (_, _) => false, VersionSet.All);
-
-    /// <summary>
     /// Lists key versions; by default, all that are not compacted. The <c>readsValue</c> callback gets each version's
     /// revision and sub-revision, and returns whether to read its value too.
     /// </summary>

@@ -108,7 +108,7 @@ internal sealed partial class BackupCatalog(
 
     /// <summary>
     /// Stores and verifies a base or an increment, and returns its size. It deletes no backup for that, and leaves disk
-    /// space for the next one, because only that can end the newest changes folder.
+    /// space for the next one, because the newest changes folder cannot be deleted until then.
     /// </summary>
     public long WriteChanges(
         IBackupDestination folder, string file, IEnumerable<(byte[] Bytes, long Remaining)> pieces,

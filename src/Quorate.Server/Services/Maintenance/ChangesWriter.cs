@@ -178,6 +178,7 @@ internal sealed partial class ChangesWriter(
     private void Inspect(IBackupDestination folder, CancellationToken stopping)
     {
         var files = folder.List(stopping);
+        var names = ChangesName.Of(files);
         _savesSinceInspection = 0;
         if (_last is not null && _chain.Except(files.Select(static file => file.Name)).FirstOrDefault() is { } missing)
         {
@@ -185,12 +186,12 @@ internal sealed partial class ChangesWriter(
             _last = null;
             _saved = null;
         }
-        else if (ChangesName.Of(files) is [.., var newest])
+        else if (names is [.., var newest])
         {
             _saved ??= new SavedChanges(newest.Revision, newest.TakenAt);
         }
 
-        _number = ChangesName.Of(files).Select(static name => name.Number).Append(_number).Max();
+        _number = names.Select(static name => name.Number).Append(_number).Max();
 
         // Do not add files to a destination that accepts them, but cannot return them.
         if (files.FirstOrDefault(file => file.Name == _unverified) is { } left)
