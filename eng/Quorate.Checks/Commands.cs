@@ -38,6 +38,7 @@ public static class Commands
         new("all", c => new AllChecks(c), "Run all of the above."),
         new("large-upload", c => new LargeUpload(c), "Upload a backup that is larger than memory to S3."),
         new("bench", c => new Bench(c), "Measure three nodes: table, million, restart or values."),
+        new("scale", c => new Scale(c), "Measure every operation on three nodes, with a store of two sizes."),
         new("background", c => new Background(c), "Measure latency during background work."),
         new("changes-cost", c => new ChangesCost(c), "Measure latency and uploads with continuous backups."),
         new("dashboard", c => new Dashboard(c), "Measure the dashboard with a large store."),

@@ -22,6 +22,9 @@ internal sealed class Dataset
         new Random(1).NextBytes(_pool);
     }
 
+    /// <summary>Names the key with a number. The default is <see cref="Key"/>.</summary>
+    public Func<int, ByteString> KeyOf { get; init; } = Key;
+
     /// <summary>Keys have 16 bytes and sort in the order of their numbers.</summary>
     public static ByteString Key(int number) => ByteString.CopyFromUtf8($"k{number:D15}");
 
@@ -32,7 +35,8 @@ internal sealed class Dataset
         return UnsafeByteOperations.UnsafeWrap(_pool.AsMemory((int)(hash % Offsets), length));
     }
 
-    public PutRequest Put(int number, int generation) => new() { Key = Key(number), Value = Value(number, generation) };
+    public PutRequest Put(int number, int generation) =>
+        new() { Key = KeyOf(number), Value = Value(number, generation) };
 
     /// <summary>
     /// Puts the numbered keys in concurrent batches. Each <c>generation</c> gives the keys a different set of values.

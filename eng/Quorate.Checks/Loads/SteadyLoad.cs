@@ -83,7 +83,7 @@ internal sealed class SteadyLoad(Dataset data, int keys, int rate, params string
             {
                 await kv.PutAsync(data.Put(key, round), deadline: deadline);
             }
-            else if ((await kv.RangeAsync(new RangeRequest { Key = Dataset.Key(key) }, deadline: deadline)).Count != 1)
+            else if ((await kv.RangeAsync(new RangeRequest { Key = data.KeyOf(key) }, deadline: deadline)).Count != 1)
             {
                 Interlocked.Increment(ref _failures);
             }
