@@ -78,7 +78,8 @@ wine_in_console() {
 
 # Without winedbg, a process that crashes exits instead of waiting for a debugger. Pool threads never exit, because
 # Wine can lose the result of a read when the thread that began it exits. On-stack replacement is off, because it can
-# stop the runtime with an internal error (dotnet/runtime#134044).
+# stop the runtime with an internal error (dotnet/runtime#134044). Garbage collections are made rare, because one can
+# crash the runtime: it relies on FlushProcessWriteBuffers to stop other threads, which does nothing in Wine 10.
 in_wine_root() {
   local directory=/
   [[ $PWD != "$wine_root"/* ]] || directory=${PWD#"$wine_root"}
@@ -87,5 +88,6 @@ in_wine_root() {
     WINEPATH='Z:\windows\dotnet;Z:\windows\powershell' \
     DOTNET_ROOT='Z:\windows\dotnet' NUGET_PACKAGES='Z:\packages' NuGetAudit=false \
     DOTNET_NOLOGO=1 DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_TieredPGO=0 \
+    DOTNET_gcConcurrent=0 DOTNET_GCgen0size=10000000 \
     DOTNET_TC_OnStackReplacement=0 DOTNET_ThreadPool_ThreadsToKeepAlive=-1 "$@"
 }
