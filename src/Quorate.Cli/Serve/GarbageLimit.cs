@@ -24,6 +24,9 @@ internal sealed class GarbageLimit(Func<long> measureHeap, Func<double> measureU
     // A larger heap is left to the runtime, because the pause grows with the number of objects.
     private const long HeapBytesMax = 96 << 20;
 
+    // Below this limit, the headroom is too small for the freed blocks that the C library would keep.
+    private const long SmallLimitBytes = 512 << 20;
+
     // The process is measured only after the heap has changed by this much.
     private const long StepBytes = 2 << 20;
 
@@ -37,17 +40,15 @@ internal sealed class GarbageLimit(Func<long> measureHeap, Func<double> measureU
     /// </summary>
     public static void Watch(IHostedMember member)
     {
-        var limit = new GarbageLimit(
-            static () => GC.GetTotalMemory(forceFullCollection: false), ProcessMemory.MeasureResidentShare, Collect,
-            TimeProvider.System);
-        member.TryObserveStatus(limit.Check);
-
-        // The C library can hold tens of megabytes of large values that the store has freed.
-        static void Collect()
+        if (ProcessMemory.FindLimitBytes() < SmallLimitBytes)
         {
-            new IdleCollector.ProcessHeap().Collect();
-            NativeHeap.Trim();
+            NativeHeap.StopKeepingLargeBlocks();
         }
+
+        var limit = new GarbageLimit(
+            static () => GC.GetTotalMemory(forceFullCollection: false), ProcessMemory.MeasureResidentShare,
+            new IdleCollector.ProcessHeap().Collect, TimeProvider.System);
+        member.TryObserveStatus(limit.Check);
     }
 
     /// <summary>Collects if memory is short, and the heap has grown enough for that to help.</summary>

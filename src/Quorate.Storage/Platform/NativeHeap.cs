@@ -6,6 +6,7 @@ namespace Quorate.Storage;
 internal static partial class NativeHeap
 {
     private const int PopulateWrite = 23;
+    private const int MmapThreshold = -3, LargeBlockBytes = 128 << 10;
 
     private static bool _canTrim = OperatingSystem.IsLinux();
 
@@ -24,6 +25,22 @@ internal static partial class NativeHeap
     }
 
     /// <summary>
+    /// Makes glibc return each large block to the system when it is freed, in the whole process. By default it starts
+    /// to keep them for reuse, which is faster, but holds tens of megabytes after a burst of large values.
+    /// </summary>
+    public static void StopKeepingLargeBlocks()
+    {
+        try
+        {
+            _ = OperatingSystem.IsLinux() ? SetOption(MmapThreshold, LargeBlockBytes) : 0;
+        }
+        catch (EntryPointNotFoundException)
+        {
+            // musl has no mallopt, and does not keep large blocks.
+        }
+    }
+
+    /// <summary>
     /// Faults in all whole pages of a memory block with one call, which costs half as much as a page fault for each.
     /// Needs Linux 5.14.
     /// </summary>
@@ -37,6 +54,9 @@ internal static partial class NativeHeap
 
     [LibraryImport("libc", EntryPoint = "madvise")]
     private static partial int Advise(nint address, nint length, int advice);
+
+    [LibraryImport("libc", EntryPoint = "mallopt")]
+    private static partial int SetOption(int option, int value);
 
     [LibraryImport("libc", EntryPoint = "malloc_trim")]
     private static partial int MallocTrim(nuint pad);
