@@ -46,8 +46,8 @@ public sealed class StatusCommandTests
     [Theory]
     [InlineData("held", "held by n2, so a rollback is possible")]
     [InlineData("pending", "rises to 9 once")]
-    [InlineData("finalized", "finalized")]
-    public async Task Status_shows_whether_an_upgrade_can_be_rolled_back(string state, string expected)
+    [InlineData("finalized", null)]
+    public async Task Status_shows_whether_an_upgrade_can_be_rolled_back(string state, string? expected)
     {
         await using var node = await FakeNode.StartAsync(
             200,
@@ -57,7 +57,7 @@ public sealed class StatusCommandTests
         var table = await TestRun.OfAsync(["status", "--endpoints", node.Endpoint, "-w", "table"]);
 
         Assert.Contains($" feature-level=8 upgrade={state}", piped.Out);
-        Assert.Contains($"feature level 8: {expected}", table.Out);
+        Assert.Equal(expected is not null, table.Out.Contains($"feature level 8: {expected}"));
     }
 
     [Fact]
