@@ -1,3 +1,4 @@
+using Quorate.Server;
 using Quorate.Storage;
 using Shared;
 
@@ -11,13 +12,17 @@ internal static class DurableFile
     /// <summary>Writes a temporary file next to the target, syncs it, renames it and syncs the directory.</summary>
     /// <param name="path">The full path of the target.</param>
     /// <param name="write">Writes the content.</param>
+    /// <param name="prepare">Sets up the temporary file before it is written.</param>
     /// <exception cref="IOException">A step failed. The message names the target, not the temporary file.</exception>
-    public static Task ReplaceAsync(string path, Func<Stream, Task> write) => WriteAsync(path, write, replaces: true);
+    public static Task ReplaceAsync(string path, Func<Stream, Task> write, Action<FileStream>? prepare = null) =>
+        WriteAsync(path, write, prepare, replaces: true);
 
     /// <summary>Like <see cref="ReplaceAsync"/>, but fails if the target exists.</summary>
-    public static Task CreateAsync(string path, Func<Stream, Task> write) => WriteAsync(path, write, replaces: false);
+    public static Task CreateAsync(string path, Func<Stream, Task> write) =>
+        WriteAsync(path, write, prepare: null, replaces: false);
 
-    private static async Task WriteAsync(string path, Func<Stream, Task> write, bool replaces)
+    private static async Task WriteAsync(
+        string path, Func<Stream, Task> write, Action<FileStream>? prepare, bool replaces)
     {
         // The temporary name is unique, so that concurrent saves to one path do not overwrite each other.
         var stem = $"{path}.{Path.GetRandomFileName()}";
@@ -26,7 +31,8 @@ internal static class DurableFile
         {
             await using (var file = CreatePrivate(part, FileOptions.None))
             {
-                await write(file);
+                prepare?.Invoke(file);
+                await write(new SyncingStream(file));
                 DiskSync.File(file);
             }
 

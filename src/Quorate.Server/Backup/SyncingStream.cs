@@ -19,4 +19,12 @@ internal sealed class SyncingStream(FileStream file) : SequentialStream(FileAcce
             _synced = file.Position;
         }
     }
+
+    // The base class would move each write to another thread.
+    public override ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default)
+    {
+        cancellationToken.ThrowIfCancellationRequested();
+        Write(buffer.Span);
+        return ValueTask.CompletedTask;
+    }
 }

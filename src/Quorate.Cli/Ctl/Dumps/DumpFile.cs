@@ -59,11 +59,7 @@ internal static class DumpFile
             var path = Resolve(target).FullName;
             try
             {
-                await DurableFile.ReplaceAsync(path, file =>
-                {
-                    FilePermissions.Copy(path, (FileStream)file);
-                    return write(file);
-                });
+                await DurableFile.ReplaceAsync(path, write, prepare: file => FilePermissions.Copy(path, file));
             }
             catch (FilePermissions.OwnerException)
             {

@@ -81,8 +81,7 @@ internal sealed class SnapshotOutput : IDisposable
         {
             DurableFile.ReplaceAsync(_path, file =>
             {
-                var target = _content.IsRaw(_name) ? file : new SyncingStream((FileStream)file);
-                _content.Write(_name, target, write);
+                _content.Write(_name, file, write);
                 return Task.CompletedTask;
             }).GetAwaiter().GetResult();
         }
