@@ -94,6 +94,11 @@ internal sealed class ClientCall : IAsyncDisposable
             fault => Options.RetryLimit(fault, isAboutThisNode),
             cancellationToken);
 
+    /// <summary>Makes a call whose time grows with the store, and shows the elapsed time if it is slow.</summary>
+    public Task<T> AskSlowAsync<T>(
+        string title, Func<IQuorateClient, Task<T>> ask, CancellationToken cancellationToken) =>
+        ProgressDisplay.DuringAsync(Context, title, () => AskAsync(ask, cancellationToken));
+
     /// <summary>Makes a streaming call, which is retried like any other until its first item arrives.</summary>
     /// <exception cref="QuorateException">The stream failed.</exception>
     public async IAsyncEnumerable<T> StreamAsync<T>(

@@ -2,6 +2,7 @@ using System.CommandLine;
 using Quorate.Cli.Errors;
 using Quorate.Cli.Offline.Salvage;
 using Quorate.Cli.Platform;
+using Quorate.Cli.Terminal;
 using Quorate.Node;
 using Quorate.Server;
 using Quorate.Storage;
@@ -35,7 +36,7 @@ internal static class RecoverCommand
                 OfflineCommand.FullPath(parsed.GetRequiredValue(path), context),
                 [.. parsed.GetRequiredValue(survey).Select(other => OfflineCommand.FullPath(other, context))]);
             var plan = directories.PlanRecovery();
-            using var state = DamagedSurvivor.Load(plan);
+            using var state = ProgressDisplay.During(context, "verifying", () => DamagedSurvivor.Load(plan));
             if (!parsed.GetValue(json))
             {
                 RecoverReport.PrintPlan(context.Out, plan);
@@ -43,9 +44,9 @@ internal static class RecoverCommand
             }
 
             var keptIdentity = directories.Own.KeptIdentityName;
-            var cluster = QuorumRecovery.Run(
+            var cluster = ProgressDisplay.During(context, "recovering", () => QuorumRecovery.Run(
                 directories.Own, plan, state.Machine, new CryptoRandom(), TimeProvider.System.GetUtcNow(),
-                CliVersion.Number, new WalOptions());
+                CliVersion.Number, new WalOptions()));
             if (parsed.GetValue(json))
             {
                 context.Out.WriteLine(OfflineJson.OfRecovery(plan, cluster));

@@ -58,6 +58,51 @@ public sealed class ProgressTests
         Assert.EndsWith("1 B/s\n", $"{_error}");
     }
 
+    [Theory]
+    [InlineData(2, "")]
+    [InlineData(6, "verifying: 3s so far\nverifying: 5s so far\n")]
+    public void Work_without_figures_shows_its_elapsed_time_only_if_it_is_slow(int seconds, string expected)
+    {
+        ProgressDisplay.During(Around(columns: null), "verifying", () => Wait(seconds));
+        Wait(seconds: 10);
+
+        Assert.Equal(("", expected), ($"{_out}", $"{_error}"));
+    }
+
+    [Fact]
+    public void Elapsed_time_replaces_the_figures_only_after_they_have_stopped()
+    {
+        using var progress = ProgressDisplay.Start(Around(columns: null), "restoring", "keys");
+
+        ReportEachSecond(progress, total: null, 0, 10, 20, 30, 40);
+        Wait(seconds: 2);
+
+        Assert.EndsWith("keys/s\nloading: 40 keys, 10 keys/s\nrestoring: 7s so far\n", $"{_error}");
+    }
+
+    [Fact]
+    public void Elapsed_time_is_erased_from_a_terminal_and_never_shown_with_json()
+    {
+        var json = Around(columns: null) with { ErrorsAreJson = true };
+
+        ProgressDisplay.During(json, "verifying", () => Wait(seconds: 4));
+        var shown = ProgressDisplay.During(Around(columns: 80), "verifying", () => Wait(seconds: 4));
+
+        Assert.Equal("verifying: 4s so far\n", TerminalScreen.Of(shown, 80));
+        Assert.Equal(("\n", ""), (TerminalScreen.Of($"{_out}", 80), $"{_error}"));
+    }
+
+    // Returns the standard output so far.
+    private string Wait(int seconds)
+    {
+        for (var second = 0; second < seconds; second++)
+        {
+            _clock.Advance(TimeSpan.FromSeconds(1));
+        }
+
+        return $"{_out}";
+    }
+
     private void ReportEachSecond(ProgressDisplay progress, long? total, params long[] steps)
     {
         foreach (var done in steps)

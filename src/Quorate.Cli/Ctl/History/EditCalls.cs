@@ -23,7 +23,7 @@ internal static class EditCalls
     {
         try
         {
-            return await call.AskAsync(client => edit(client.History), cancellationToken);
+            return await call.AskSlowAsync("working", client => edit(client.History), cancellationToken);
         }
         catch (QuorateException e) when (e.Reason is QuorateErrorReason.Conflict or QuorateErrorReason.KeyExists)
         {

@@ -46,8 +46,8 @@ internal static class PurgeHistoryCommand
                 await prompt.RequireAsync(call, "Purge?", cancellationToken);
             }
 
-            var purged = await call.AskAsync(
-                client => client.History.PurgeAsync(keys, cancellationToken), cancellationToken);
+            var purged = await call.AskSlowAsync(
+                "purging", client => client.History.PurgeAsync(keys, cancellationToken), cancellationToken);
             if (purged.Matched == 0)
             {
                 throw new CommandException($"found no history of {what}; check the spelling, unless it is already gone")

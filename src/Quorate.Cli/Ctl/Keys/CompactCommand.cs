@@ -27,7 +27,7 @@ internal static class CompactCommand
             },
         };
         var physical = new Option<bool>("--physical") { Description = "Wait until the space has been reclaimed." };
-        var options = new ClientOptions(context);
+        var options = new ClientOptions(context, ClientOptions.LongTimeout) { FailsOverEarly = true };
         var command = new Command("compact", "Discard the history before a revision.") { revision, physical };
         command.Aliases.Add("compaction");
         options.AddTo(command, printsKeys: true);
@@ -38,8 +38,9 @@ internal static class CompactCommand
             var oldest = parsed.GetValue(revision) ?? response!.Header.Revision;
             try
             {
-                response = await call.AskAsync<Answer>(
-                    async client => await client.Kv.CompactAsync(oldest, waits, cancellationToken), cancellationToken);
+                response = await call.AskSlowAsync(
+                    "compacting", client => client.Kv.CompactAsync(oldest, waits, cancellationToken),
+                    cancellationToken);
             }
             catch (QuorateException e) when (e.Reason == QuorateErrorReason.Compacted && response is not null && !waits)
             {

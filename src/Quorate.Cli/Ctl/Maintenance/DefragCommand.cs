@@ -21,11 +21,12 @@ internal static class DefragCommand
                     : $"Finished defragmenting etcd member[{endpoint}]. took {GoUnits.Time(took)}");
             }
         },
-        inTurn: true);
+        inTurn: true, ClientOptions.LongTimeout);
 
     /// <summary>Defragments one member.</summary>
     public static Task<Done> RunAsync(ClientCall call, string endpoint, CancellationToken cancellationToken) =>
-        call.AskAsync(
+        call.AskSlowAsync(
+            $"defragmenting {endpoint}",
             async client =>
             {
                 var startedAt = call.Context.Time.GetTimestamp();

@@ -29,9 +29,10 @@ internal static class EndpointCommand
             EachEndpoint.Ask(
                 new Command("hashkv", "Show a hash of the key history of each endpoint.") { revision },
                 context,
-                (parsed, call, name, token) => call.AskAsync(
-                    client => client.Maintenance.HashKvAsync(name, parsed.GetValue(revision), token), token),
-                static (call, responses) => EndpointListings.Hash.Print(call.Context, call.Form, responses)),
+                (parsed, call, name, token) => call.AskSlowAsync(
+                    "hashing", client => client.Maintenance.HashKvAsync(name, parsed.GetValue(revision), token), token),
+                static (call, responses) => EndpointListings.Hash.Print(call.Context, call.Form, responses),
+                timeout: ClientOptions.LongTimeout),
         };
     }
 

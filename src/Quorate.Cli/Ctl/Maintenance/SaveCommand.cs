@@ -12,9 +12,6 @@ namespace Quorate.Cli.Ctl.Maintenance;
 /// <summary><c>quorate snapshot save FILE</c>. An older file is replaced only by a whole and durable one.</summary>
 internal static class SaveCommand
 {
-    // The timeout is long because etcd, and earlier Quorate releases, read all data before sending the first piece.
-    private const string UsualTimeout = "5m";
-
     public static Argument<string> FileArgument()
     {
         var file = new Argument<string>("FILE") { Description = "A file, s3://BUCKET/KEY, or - for a pipe." };
@@ -24,7 +21,9 @@ internal static class SaveCommand
 
     public static Command Create(CliContext context)
     {
-        var (file, options) = (FileArgument(), new ClientOptions(context, UsualTimeout) { FailsOverEarly = true });
+        // The timeout is long because etcd, and earlier Quorate releases, read all data before sending the first piece.
+        var options = new ClientOptions(context, ClientOptions.LongTimeout) { FailsOverEarly = true };
+        var file = FileArgument();
         var command = new Command("save", "Save a snapshot from one running member; *.gz is compressed.") { file };
         var withMembers = new Option<bool>("--with-members")
         {
@@ -79,7 +78,7 @@ internal static class SaveCommand
         ClientCall call, string endpoint, SnapshotOutput output, MembersAnswer? members,
         CancellationToken cancellationToken)
     {
-        using var progress = new ProgressDisplay(call.Context);
+        using var progress = ProgressDisplay.Start(call.Context, "saving");
         var (hasBegun, totalBytes) = (false, 0L);
         return await call.AskAsync(client => Task.Run(() => Save(client), cancellationToken), cancellationToken);
 

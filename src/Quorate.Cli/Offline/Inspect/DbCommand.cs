@@ -59,7 +59,8 @@ internal static class DbCommand
             var source = SnapshotInput.IsPath(given) ? OfflineCommand.FullPath(given, context) : given;
             return WithHistory(context, source, key.Load(parsed, context), history =>
             {
-                var groups = PrefixUsage.Measure(history, under, parsed.GetValue(depth), (int)parsed.GetValue(limit));
+                var groups = ProgressDisplay.During(context, "measuring", () =>
+                    PrefixUsage.Measure(history, under, parsed.GetValue(depth), (int)parsed.GetValue(limit)));
                 Listing().Print(context, options.FormOf(parsed.CommandResult), groups);
                 return ExitCodes.Ok;
             });
@@ -86,7 +87,8 @@ internal static class DbCommand
         }
 
         // Loading the state does not verify the stored values. They are verified as they are read below.
-        using var machine = LogReplay.Load(directory, survey.Last.Index);
+        using var machine = ProgressDisplay.During(
+            context, "loading", () => LogReplay.Load(directory, survey.Last.Index));
         using var view = machine.OpenView();
         return use(view.ReadVersions(static (_, _) => true, Mvcc.VersionSet.All).Select(static one => one.Version));
     }

@@ -3,6 +3,7 @@ using Quorate.Cli.Encryption;
 using Quorate.Cli.Errors;
 using Quorate.Cli.Parsing;
 using Quorate.Cli.Platform;
+using Quorate.Cli.Terminal;
 using Quorate.Cli.Text;
 using Quorate.Node;
 using Quorate.Server;
@@ -137,8 +138,9 @@ internal sealed class SalvageCommands(CliContext context)
         }
     }
 
-    private static void Save(SalvageRun run, string backup, IBackupCipher? cipher, bool keepsUncertain)
+    private void Save(SalvageRun run, string backup, IBackupCipher? cipher, bool keepsUncertain)
     {
+        using var progress = ProgressDisplay.Start(context, "saving");
         run.State.DiscardDamagedHistory();
         try
         {
@@ -201,7 +203,8 @@ internal sealed class SalvageCommands(CliContext context)
     ];
 
     private SalvageRun Open(ParseResult parsed, string directory) => Directory.Exists(directory)
-        ? new SalvageRun(new RealFileSystem(), directory, parsed.GetValue(_generation) is > 0 and var n ? (int)n : null)
+        ? ProgressDisplay.During(context, "verifying", () => new SalvageRun(
+            new RealFileSystem(), directory, parsed.GetValue(_generation) is > 0 and var n ? (int)n : null))
         : throw new CommandException(
             File.Exists(directory)
                 ? $"{directory} is not a directory; to verify a backup, use `quorate snapshot status`"

@@ -92,7 +92,7 @@ internal sealed class ChainReader(
         var file = _first = input.Open();
         return input.Check(() =>
         {
-            using var progress = new ProgressDisplay(context);
+            using var progress = ProgressDisplay.Start(context, "checking");
             var opened = new BackupFile(file);
             CheckLink(link, BackupFile.VerifyDigest(file, done => progress.Report("verifying", done, file.Length)));
             return opened.State;

@@ -136,7 +136,7 @@ internal static class MergeCommand
 
         void Copy(Stream target)
         {
-            using var counting = new ProgressDisplay(context, "versions");
+            using var counting = ProgressDisplay.Start(context, "merging", "versions");
             using var writing = new ProgressDisplay(context);
             var state = merged.ToState(revision);
             var counted = state.Versions.Select((version, done) =>
@@ -154,6 +154,7 @@ internal static class MergeCommand
             using var view = machine.OpenView();
             foreach (var (bytes, remaining) in BackupStream.Of(view, state, merged.AppliedIndex, token))
             {
+                counting.Dispose();
                 totalBytes = Math.Max(totalBytes, bytes.Length + remaining);
                 target.Write(bytes);
                 writing.Report("writing", totalBytes - remaining, totalBytes);

@@ -99,7 +99,7 @@ internal static class RestoreCommand
                 + "--data-dir. If its cluster still has a quorum, use `quorate member replace` instead of a restore");
         }
 
-        using var progress = new ProgressDisplay(context, "versions");
+        using var progress = ProgressDisplay.Start(context, "restoring", "versions");
         var (passes, total) = (0, 0L);
         var counted = state.Versions.Select((version, done) =>
         {

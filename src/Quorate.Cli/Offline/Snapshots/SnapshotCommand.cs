@@ -6,6 +6,7 @@ using Quorate.Cli.Encryption;
 using Quorate.Cli.Errors;
 using Quorate.Cli.Parsing;
 using Quorate.Cli.Platform;
+using Quorate.Cli.Terminal;
 using Quorate.Server;
 
 namespace Quorate.Cli.Offline.Snapshots;
@@ -31,12 +32,8 @@ internal static class SnapshotCommand
         options.AddFormsTo(command);
         OfflineCommand.SetBody(command, context, parsed => InputOf(parsed).Use(backup =>
         {
-            if (backup.HasDigest)
-            {
-                backup.VerifyDigest();
-            }
-
-            StatusListing().Print(context, options.FormOf(parsed.CommandResult), [backup]);
+            var keys = ProgressDisplay.During(context, "verifying", () => VerifyAndCountKeys(backup));
+            StatusListing(keys).Print(context, options.FormOf(parsed.CommandResult), [backup]);
             return ExitCodes.Ok;
         }));
         return command;
@@ -45,25 +42,32 @@ internal static class SnapshotCommand
             context, HomePath.Expand(parsed.GetRequiredValue(file), context.Environment), key.Load(parsed, context));
     }
 
-    private static Listing<BackupFile> StatusListing() => new(
+    private static int VerifyAndCountKeys(BackupFile backup)
+    {
+        if (backup.HasDigest)
+        {
+            backup.VerifyDigest();
+        }
+
+        return backup.CountKeys();
+    }
+
+    private static Listing<BackupFile> StatusListing(int keys) => new(
         [new("hash"), new("revision"), new("total-keys"), new("total-size"), new("version", 1)],
-        static file =>
-        [
-            $"{file.Hash:x}", $"{file.Revision}", $"{file.CountKeys()}", GoUnits.Size(file.Bytes), file.StorageVersion,
-        ],
-        static (fields, file) =>
+        file => [$"{file.Hash:x}", $"{file.Revision}", $"{keys}", GoUnits.Size(file.Bytes), file.StorageVersion],
+        (fields, file) =>
         {
             fields.Print("Hash", file.Hash);
             fields.Print("Revision", file.Revision);
-            fields.Print("Keys", file.CountKeys());
+            fields.Print("Keys", keys);
             fields.Print("Size", file.Bytes);
             fields.Print("Version", file.StorageVersion);
         },
-        static (json, file) =>
+        (json, file) =>
         {
             json.WriteNumber("hash", file.Hash);
             json.WriteNumber("revision", file.Revision.Value);
-            json.WriteNumber("totalKey", file.CountKeys());
+            json.WriteNumber("totalKey", keys);
             json.WriteNumber("totalSize", file.Bytes);
             json.WriteString("version", file.StorageVersion);
         })

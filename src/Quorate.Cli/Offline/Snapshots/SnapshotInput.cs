@@ -56,7 +56,8 @@ internal sealed class SnapshotInput(
     /// Opens the snapshot and passes it to <c>use</c>. If the content is invalid, the error says where the snapshot was
     /// read from.
     /// </summary>
-    public int Use(Func<BackupFile, int> use) => UseFile(file => use(new BackupFile(file)));
+    public int Use(Func<BackupFile, int> use) =>
+        UseFile(file => use(ProgressDisplay.During(context, "checking", () => new BackupFile(file))));
 
     /// <summary>Like <see cref="Use"/>, but passes the decrypted and uncompressed file.</summary>
     public int UseFile(Func<IFile, int> use)
