@@ -6,21 +6,21 @@ namespace Quorate.Checks;
 
 /// <summary>
 /// The operations of <see cref="Scale"/> on a store of one size. The keys are in 100 folders. Other clients use keys in
-/// the first half of the folders, and the mass delete removes the second half.
+/// the first half of the folders, and the second half is deleted at the end.
 /// </summary>
 internal sealed class ScaleRun(CheckContext context, int keys)
 {
     public const int ValueBytes = 256;
 
-    /// <summary>Half of this is more than one revert may write.</summary>
-    public const int KeysMin = 50_000;
+    /// <summary>A fifth of this is more than one revert may write.</summary>
+    public const int KeysMin = 150_000;
 
     private const int Folders = 100, BusyKeys = 10_000;
 
-    // A prime stride loads the keys out of order, so the delete leaves each segment file half empty.
+    // A prime stride loads the keys out of order, so the deletes leave each segment file half empty.
     private const long Stride = 1_000_000_007;
 
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(10);
+    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(10), ProbeInterval = TimeSpan.FromMilliseconds(80);
 
     private readonly Cluster _cluster = context.NewCluster(nodes: 3, subfolder: $"{keys}");
     private readonly string _folder = Path.Combine(context.Folder, $"{keys}");
@@ -124,8 +124,9 @@ internal sealed class ScaleRun(CheckContext context, int keys)
 
     private async Task DeleteAsync()
     {
-        var firstDeleted = KeyOf(keys / 2).ToStringUtf8();
-        await MeasureCommandAsync("delete of half", "del", firstDeleted, "g", "--yes", Endpoint);
+        // One delete of half of ten million keys would stop other requests for longer than their timeout.
+        var firstDeleted = KeyOf(keys / 5 * 4).ToStringUtf8();
+        await MeasureCommandAsync("delete of a fifth", "del", firstDeleted, "g", "--yes", Endpoint);
         var history = (await RunAsync("history", firstDeleted, "--limit=1", "--json", Endpoint)).Succeeded();
         var revision = JsonNode.Parse(history.Output)!["changes"]![0]!["revision"];
         Add(await Meter.MeasureAsync("rejected revert", _cluster.Nodes, async () =>
@@ -134,7 +135,12 @@ internal sealed class ScaleRun(CheckContext context, int keys)
             context.Require(revert.Output.Contains("in parts", StringComparison.Ordinal), $"revert: {revert.Output}");
             return revert;
         }));
-        await MeasureCommandAsync("compaction", "compact", "--physical", Endpoint);
+        foreach (var folders in (string[])["f5", "f6", "f7"])
+        {
+            (await RunAsync("del", folders, "--prefix", "--yes", Endpoint)).Succeeded();
+        }
+
+        await MeasureCommandAsync("compaction of half", "compact", "--physical", Endpoint);
     }
 
     private async Task MeasureAsync(string name, IReadOnlyList<ClusterNode> serving, Func<Task> operation) =>
@@ -167,7 +173,17 @@ internal sealed class ScaleRun(CheckContext context, int keys)
         _results.Add(result);
     }
 
-    // The health check is a linearizable read.
-    private Task WaitForReadAsync(ClusterNode node) => Cluster.WaitAsync($"read from {node.Name}", Patience, () =>
-        node.IsRunning ? _cluster.Client.IsHealthyAsync(node.Url) : throw new IOException($"{node.Name} has exited."));
+    // The health check is a linearizable read. The probes overlap, because one that comes too early can wait for long.
+    private async Task WaitForReadAsync(ClusterNode node)
+    {
+        List<Task<bool>> probes = [];
+        await Cluster.WaitAsync($"read from {node.Name}", Patience, async () =>
+        {
+            probes.Add(node.IsRunning
+                ? _cluster.Client.IsHealthyAsync(node.Url)
+                : throw new IOException($"{node.Name} has exited."));
+            await Task.Delay(ProbeInterval);
+            return probes.Exists(static probe => probe is { IsCompletedSuccessfully: true, Result: true });
+        });
+    }
 }
