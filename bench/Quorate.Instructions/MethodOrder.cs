@@ -11,11 +11,35 @@ internal sealed class MethodOrder(string folder)
 {
     public const string OrderFile = "eng/method-order.txt";
 
+    /// <summary>The order file is outdated once it lacks this share of the methods that a node runs.</summary>
+    public const int MissingPercentMax = 5;
+
     private const int Nodes = 3;
     private const int PortsPerNode = 10;
 
-    /// <summary>Runs a plaintext cluster and a secure one under callgrind, and replaces the order file.</summary>
+    private static string OrderPath => Path.Combine(Checkout.Root, OrderFile);
+
+    /// <summary>Replaces the order file.</summary>
     public async Task RecordAsync(string executable)
+    {
+        var methods = await FindAsync(executable);
+        await File.WriteAllLinesAsync(OrderPath, methods);
+        Console.WriteLine($"Recorded {methods.Count:N0} methods in {OrderFile}. The next native build uses them.");
+    }
+
+    /// <summary>Reports how many methods the order file lacks. Returns false if it is outdated.</summary>
+    public async Task<bool> CheckAsync(string executable)
+    {
+        var methods = await FindAsync(executable);
+        var missing = methods.Except(await File.ReadAllLinesAsync(OrderPath)).Count();
+        var isCurrent = missing * 100 <= methods.Count * MissingPercentMax;
+        Console.WriteLine($"{OrderFile} lacks {missing:N0} of the {methods.Count:N0} methods that a node runs."
+            + (isCurrent ? "" : " It is outdated: run `bench/instructions --method-order`, and commit it."));
+        return isCurrent;
+    }
+
+    // Runs a plaintext cluster and a secure one under callgrind, and returns their methods in the order for the file.
+    private async Task<List<string>> FindAsync(string executable)
     {
         var copy = Path.Combine(folder, "quorate");
         var symbolFile = await Callgrind.CopyWithSymbolsAsync(executable, copy);
@@ -36,10 +60,11 @@ internal sealed class MethodOrder(string folder)
         }
 
         // The methods that run for each request come first. Sorting by name keeps the file's changes small.
-        var ordered = methods.OrderByDescending(method => calls[method] >= TrainingLoad.Rounds)
-            .ThenBy(method => method, StringComparer.Ordinal);
-        await File.WriteAllLinesAsync(Path.Combine(Checkout.Root, OrderFile), ordered);
-        Console.WriteLine($"Recorded {methods.Count:N0} methods in {OrderFile}. The next native build uses them.");
+        return
+        [
+            .. methods.OrderByDescending(method => calls[method] >= TrainingLoad.Rounds)
+                .ThenBy(method => method, StringComparer.Ordinal),
+        ];
     }
 
     // In a profile, a line "cfn=NAME" names a called function, and the next line is "calls=COUNT POSITION".

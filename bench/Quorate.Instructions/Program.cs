@@ -12,6 +12,7 @@ var help = $"""
       --profiles DIR   keep the profiles for callgrind_annotate, such as put-3 (the leader's) and put-3.follower1
       --keep           record the counts of all workloads instead of comparing them
       --method-order   record the methods that a node uses in {MethodOrder.OrderFile}, instead of counting
+      --check-order    fail if that file lacks more than {MethodOrder.MissingPercentMax}% of them, instead of counting
 
     Workloads, by request and number of nodes:
       {string.Join("\n  ", Workload.All.Select(each => each.Name).Chunk(6).Select(names => string.Join(' ', names)))}
@@ -26,7 +27,7 @@ if (args.Contains("--help"))
 
 string executable, profiles;
 string[] only;
-bool keep, recordsOrder;
+bool keep, recordsOrder, checksOrder;
 try
 {
     var arguments = new Arguments(args);
@@ -35,11 +36,14 @@ try
     profiles = arguments.Text("--profiles", "");
     keep = arguments.Switch("--keep");
     recordsOrder = arguments.Switch("--method-order");
+    checksOrder = arguments.Switch("--check-order");
     arguments.RefuseOthers();
+    var hasCountOptions = keep || only.Length > 0 || profiles.Length > 0;
     var unknown = only.Except(Workload.All.Select(workload => workload.Name)).FirstOrDefault();
     var error = unknown is not null ? $"Unknown workload {unknown}."
         : keep && only.Length > 0 ? "--keep records all workloads, so it cannot be combined with --only."
-        : recordsOrder && (keep || only.Length > 0 || profiles.Length > 0) ? "--method-order accepts only --build."
+        : recordsOrder && (hasCountOptions || checksOrder) ? "--method-order accepts only --build."
+        : checksOrder && hasCountOptions ? "--check-order accepts only --build."
         : !File.Exists(executable) ? $"{executable} does not exist."
         : !File.Exists($"{executable}.dbg") ? $"The symbols are missing: {executable}.dbg does not exist."
         : null;
@@ -67,6 +71,13 @@ try
         await new MethodOrder(folder).RecordAsync(executable);
         Directory.Delete(folder, recursive: true);
         return 0;
+    }
+
+    if (checksOrder)
+    {
+        var isCurrent = await new MethodOrder(folder).CheckAsync(executable);
+        Directory.Delete(folder, recursive: true);
+        return isCurrent ? 0 : 1;
     }
 
     await WriteHeaderAsync();
