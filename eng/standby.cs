@@ -1,3 +1,0 @@
-#:project Quorate.Checks/Quorate.Checks.csproj
-#:property PublishAot=false
-return await Quorate.Checks.Commands.RunAsync(["standby", .. args]);
