@@ -1,6 +1,6 @@
 namespace Quorate.Simulator.Tests;
 
-/// <summary>The scaling model of docs/reference/performance.md, in deterministic virtual time.</summary>
+/// <summary>The scaling model of docs/internals/performance.md, in deterministic virtual time.</summary>
 [Trait("Tier", "Simulator")]
 public sealed class ScaleTests
 {

@@ -1,7 +1,7 @@
 namespace Quorate.Simulator;
 
 /// <summary>
-/// A deployment's disk and network speeds, and what the model in docs/reference/performance.md predicts for it.
+/// A deployment's disk and network speeds, and what the model in docs/internals/performance.md predicts for it.
 /// </summary>
 /// <param name="Name">The name of the deployment.</param>
 /// <param name="RoundTripUs">The round-trip time between any two members.</param>
