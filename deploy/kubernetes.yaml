@@ -115,7 +115,7 @@ spec:
               app.kubernetes.io/name: quorate
       containers:
         - name: quorate
-          image: quorate:0.1.0
+          image: quorate:0.2.0
           securityContext:
             allowPrivilegeEscalation: false
             capabilities:
@@ -238,7 +238,7 @@ spec:
         # A pod that starts while the ConfigMap quorate-maintenance exists waits here, so that offline commands such
         # as a restore can use its volume.
         - name: maintenance
-          image: quorate:0.1.0
+          image: quorate:0.2.0
           securityContext:
             allowPrivilegeEscalation: false
             capabilities:
