@@ -23,8 +23,11 @@ internal sealed class MemoryPlan
     private const long StoreReserveBytes = 128 * MiB;
     private const int StoreShareMin = 6;
 
-    // The smallest budget for client requests, and their garbage.
-    private const long HeadroomBytesMin = 40 * MiB;
+    // The part of the headroom for a burst of the largest client requests, with their copies and garbage.
+    private const long RequestBytes = 29 * MiB;
+
+    // That part, and as much again for deletes and backups.
+    private const long HeadroomBytesMin = 2 * RequestBytes;
 
     // Deleting all keys adds a tombstone for each, but no index entries.
     private const int HeadroomPercentMin = 70;
@@ -58,8 +61,8 @@ internal sealed class MemoryPlan
         // A backup holds the values that awaited a checkpoint when it began, and the records that are compacted while
         // it runs. So the headroom has a second share of values, and half of the store's.
         var rest = limit - FixedBytes - ValueCacheBytes - StoreBytes;
-        var halfOfStore = StoreBytes / 2;
-        _unitBytes = Math.Clamp((rest - halfOfStore) / (TransientUnits + ValueUnits), UnitBytesMin, UnitBytesMax);
+        var forUnits = rest - RequestBytes - (StoreBytes / 2);
+        _unitBytes = Math.Clamp(forUnits / (TransientUnits + ValueUnits), UnitBytesMin, UnitBytesMax);
         var headroomMin = Math.Max(HeadroomBytesMin, StoreBytes / 100 * HeadroomPercentMin);
         HeadroomBytes = Math.Max(headroomMin, rest - (TransientUnits * _unitBytes));
     }
@@ -102,6 +105,9 @@ internal sealed class MemoryPlan
 
     /// <summary>The most bytes of entries that a leader caches for slow followers.</summary>
     public long EntryCacheBytes => EntryCacheUnits * _unitBytes;
+
+    /// <summary>How many free chunks for log entries, of 1 MiB each, are kept for reuse.</summary>
+    public int FreeEntryChunks => (int)(_unitBytes / MiB);
 
     /// <summary>The sum of all parts. It exceeds a limit that is too small for the settings.</summary>
     public long TotalBytes =>

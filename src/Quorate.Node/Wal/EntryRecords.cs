@@ -30,7 +30,8 @@ internal sealed class EntryRecords
     public EntryRecords(GroupContext context, CoreView core)
     {
         _cacheBytes = Math.Min(context.Options.EntryCacheBytes, context.Memory.EntryCacheBytes);
-        _arena = new LogArena(new LogArenaOptions { CacheBytes = _cacheBytes });
+        _arena = new LogArena(
+            new LogArenaOptions { CacheBytes = _cacheBytes, FreeChunksMax = context.Memory.FreeEntryChunks });
         _core = core;
         _group = context.Group;
         _idleTicks = context.Options.Ticks(IdleAfter);
