@@ -140,7 +140,7 @@ internal sealed class ScaleRun(CheckContext context, int keys)
             (await RunAsync("del", folders, "--prefix", "--yes", Endpoint)).Succeeded();
         }
 
-        await MeasureCommandAsync("compaction of half", "compact", "--physical", Endpoint);
+        await MeasureCommandAsync("compaction of half", "compact", "--physical", "--timeout=10m", Endpoint);
     }
 
     private async Task MeasureAsync(string name, IReadOnlyList<ClusterNode> serving, Func<Task> operation) =>

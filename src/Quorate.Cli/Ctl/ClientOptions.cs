@@ -11,12 +11,6 @@ namespace Quorate.Cli.Ctl;
 /// <summary>The options that all client commands share.</summary>
 internal sealed class ClientOptions
 {
-    /// <summary>The default timeout of a request.</summary>
-    public const string ShortTimeout = "5s";
-
-    /// <summary>The default timeout of a request whose time grows with the store.</summary>
-    public const string LongTimeout = "5m";
-
     private const string DefaultEndpoints = "127.0.0.1:2379";
 
     private readonly Option<string> _endpoints = new("--endpoints") { HelpName = "HOST:PORT,..." };
@@ -68,7 +62,7 @@ internal sealed class ClientOptions
     private readonly Option<bool> _hex = new("--hex") { Description = "Print keys and values in hexadecimal." };
     private readonly Option<bool> _json = new("--json") { Description = "Short for --write-out json." };
 
-    public ClientOptions(CliContext context, string usualTimeout = ShortTimeout)
+    public ClientOptions(CliContext context, string usualTimeout = "5s")
     {
         _security = new SecurityOptions(context);
         Describe(_endpoints, "The nodes to connect to, tried in order", "ENDPOINTS", DefaultEndpoints);

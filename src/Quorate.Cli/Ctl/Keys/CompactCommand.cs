@@ -27,7 +27,7 @@ internal static class CompactCommand
             },
         };
         var physical = new Option<bool>("--physical") { Description = "Wait until the space has been reclaimed." };
-        var options = new ClientOptions(context, ClientOptions.LongTimeout) { FailsOverEarly = true };
+        var options = new ClientOptions(context);
         var command = new Command("compact", "Discard the history before a revision.") { revision, physical };
         command.Aliases.Add("compaction");
         options.AddTo(command, printsKeys: true);

@@ -21,7 +21,7 @@ internal static class DefragCommand
                     : $"Finished defragmenting etcd member[{endpoint}]. took {GoUnits.Time(took)}");
             }
         },
-        inTurn: true, ClientOptions.LongTimeout);
+        inTurn: true);
 
     /// <summary>Defragments one member.</summary>
     public static Task<Done> RunAsync(ClientCall call, string endpoint, CancellationToken cancellationToken) =>

@@ -14,15 +14,14 @@ internal static class EachEndpoint
     /// <param name="ask">Queries the named endpoint, through a client that uses only that one.</param>
     /// <param name="print">Prints the successful responses.</param>
     /// <param name="inTurn">Queries the endpoints sequentially instead of in parallel.</param>
-    /// <param name="timeout">The default timeout of each query.</param>
     public static Command Ask<T>(
         Command command, CliContext context,
         Func<ParseResult, ClientCall, string, CancellationToken, Task<T>> ask,
-        Action<ClientCall, IReadOnlyList<T>> print, bool inTurn = false, string timeout = ClientOptions.ShortTimeout)
+        Action<ClientCall, IReadOnlyList<T>> print, bool inTurn = false)
         where T : class
     {
         var cluster = new Option<bool>("--cluster") { Description = "Use all members, not only --endpoints." };
-        var options = new ClientOptions(context, timeout) { HasFields = true };
+        var options = new ClientOptions(context) { HasFields = true };
         command.Options.Add(cluster);
         options.AddTo(command);
         ClientCommand.SetBody(command, options, context, async (parsed, call, cancellationToken) =>

@@ -30,9 +30,9 @@ internal static class EndpointCommand
                 new Command("hashkv", "Show a hash of the key history of each endpoint.") { revision },
                 context,
                 (parsed, call, name, token) => call.AskSlowAsync(
-                    "hashing", client => client.Maintenance.HashKvAsync(name, parsed.GetValue(revision), token), token),
-                static (call, responses) => EndpointListings.Hash.Print(call.Context, call.Form, responses),
-                timeout: ClientOptions.LongTimeout),
+                    $"hashing {name}", client => client.Maintenance.HashKvAsync(name, parsed.GetValue(revision), token),
+                    token),
+                static (call, responses) => EndpointListings.Hash.Print(call.Context, call.Form, responses)),
         };
     }
 

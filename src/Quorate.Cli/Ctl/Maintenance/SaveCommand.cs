@@ -12,6 +12,9 @@ namespace Quorate.Cli.Ctl.Maintenance;
 /// <summary><c>quorate snapshot save FILE</c>. An older file is replaced only by a whole and durable one.</summary>
 internal static class SaveCommand
 {
+    // The timeout is long because etcd, and earlier Quorate releases, read all data before sending the first piece.
+    private const string UsualTimeout = "5m";
+
     public static Argument<string> FileArgument()
     {
         var file = new Argument<string>("FILE") { Description = "A file, s3://BUCKET/KEY, or - for a pipe." };
@@ -21,9 +24,7 @@ internal static class SaveCommand
 
     public static Command Create(CliContext context)
     {
-        // The timeout is long because etcd, and earlier Quorate releases, read all data before sending the first piece.
-        var options = new ClientOptions(context, ClientOptions.LongTimeout) { FailsOverEarly = true };
-        var file = FileArgument();
+        var (file, options) = (FileArgument(), new ClientOptions(context, UsualTimeout) { FailsOverEarly = true });
         var command = new Command("save", "Save a snapshot from one running member; *.gz is compressed.") { file };
         var withMembers = new Option<bool>("--with-members")
         {
