@@ -93,17 +93,22 @@ internal sealed class CertificateDirectory(string path)
     private static Task WriteAsync(PemFile file)
     {
         var full = System.IO.Path.GetFullPath(file.Path);
-        return file.Replaces ? DurableFile.ReplaceAsync(full, FillAsync) : DurableFile.CreateAsync(full, FillAsync);
+        return file.Replaces
+            ? DurableFile.ReplaceAsync(full, FillAsync, SetMode)
+            : DurableFile.CreateAsync(full, FillAsync, SetMode);
 
-        Task FillAsync(Stream stream)
+        void SetMode(FileStream stream)
         {
             if (!file.IsKey && !OperatingSystem.IsWindows())
             {
                 File.SetUnixFileMode(
-                    ((FileStream)stream).SafeFileHandle,
+                    stream.SafeFileHandle,
                     UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.GroupRead | UnixFileMode.OtherRead);
             }
+        }
 
+        Task FillAsync(Stream stream)
+        {
             stream.Write(Encoding.ASCII.GetBytes($"{file.Pem}\n"));
             return Task.CompletedTask;
         }

@@ -18,8 +18,8 @@ internal static class DurableFile
         WriteAsync(path, write, prepare, replaces: true);
 
     /// <summary>Like <see cref="ReplaceAsync"/>, but fails if the target exists.</summary>
-    public static Task CreateAsync(string path, Func<Stream, Task> write) =>
-        WriteAsync(path, write, prepare: null, replaces: false);
+    public static Task CreateAsync(string path, Func<Stream, Task> write, Action<FileStream>? prepare = null) =>
+        WriteAsync(path, write, prepare, replaces: false);
 
     private static async Task WriteAsync(
         string path, Func<Stream, Task> write, Action<FileStream>? prepare, bool replaces)
