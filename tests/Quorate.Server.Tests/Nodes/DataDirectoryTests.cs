@@ -85,6 +85,10 @@ public sealed class DataDirectoryTests
         var known = Directory.GetFiles(snapshots, "*.snap");
         var wal = Directory.GetFiles(PathOf(node, "wal"), "*.wal");
 
+        // A preallocated file gets its name shortly before the node opens it.
+        var newest = Path.GetRelativePath(Path.GetTempPath(), wal.Max()!);
+        await Wait.UntilAsync(() => new DirectoryInfo("/proc/self/fd").EnumerateFileSystemInfos()
+            .Any(descriptor => descriptor.LinkTarget?.EndsWith(newest, StringComparison.Ordinal) == true));
         File.Delete(which switch
         {
             "older WAL" => wal.Min()!,
