@@ -65,6 +65,6 @@ internal sealed class ConnectionMemory(long budgetBytes, Func<long> measureHeadr
     /// <summary>Charges buffers, or releases them if negative.</summary>
     public void AddBuffers(long bytes) => Interlocked.Add(ref _buffers, bytes);
 
-    // With the default budget, this is almost half of a container's memory.
-    private static long LimitMaxFor(long budgetBytes) => Math.Min(budgetBytes, 1L << 60) / 2 * 5;
+    // With the default budget, this is a third of a container's memory.
+    private static long LimitMaxFor(long budgetBytes) => Math.Min(budgetBytes, 1L << 60) / 4 * 7;
 }
