@@ -19,6 +19,8 @@ public sealed class HostRunner : IAsyncDisposable
     private readonly Thread _tickThread;
     private readonly AutoResetEvent _tickSignal = new(initialState: false);
     private readonly TaskCompletionSource _failure = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly Lock _stopGate = new();
+    private volatile bool _isStopping;
     private int _disposed;
     private bool _failed;
 
@@ -75,6 +77,25 @@ public sealed class HostRunner : IAsyncDisposable
     {
         if (Interlocked.Exchange(ref _disposed, 1) == 0)
         {
+            Stop();
+            _host.Dispose();
+            _tickSignal.Dispose();
+        }
+
+        return ValueTask.CompletedTask;
+    }
+
+    /// <summary>Stops the loops, completes the remaining waiters and rejects new ones. The files stay open.</summary>
+    internal void Stop()
+    {
+        lock (_stopGate)
+        {
+            if (_isStopping)
+            {
+                return;
+            }
+
+            _isStopping = true;
             _tickSignal.Set();
             _tickThread.Join();
             _steps.Stop();
@@ -84,11 +105,7 @@ public sealed class HostRunner : IAsyncDisposable
             _watches.Stop();
             _watchReaders.ForEach(static reader => reader.Stop());
             _host.Stop();
-            _host.Dispose();
-            _tickSignal.Dispose();
         }
-
-        return ValueTask.CompletedTask;
     }
 
     private int PumpWatches(int max)
@@ -137,7 +154,7 @@ public sealed class HostRunner : IAsyncDisposable
     {
         try
         {
-            while (Volatile.Read(ref _disposed) == 0)
+            while (!_isStopping)
             {
                 var sleep = _ticker.Run();
                 if (sleep > TimeSpan.Zero)

@@ -61,6 +61,12 @@ internal sealed class NodeProcess : IAsyncDisposable
         }
     }
 
+    /// <summary>
+    /// Fails pending and future requests after a loop has failed. They would never end otherwise, because the loops
+    /// also enforce their timeouts. This runs in the background, since another loop may hang on the disk.
+    /// </summary>
+    public void FailRequests() => _ = Task.Run(_runner.Stop);
+
     /// <summary>Stops the loops, completes pending requests and closes the files. The sockets stay open.</summary>
     public ValueTask StopLoopsAsync() => _runner.DisposeAsync();
 

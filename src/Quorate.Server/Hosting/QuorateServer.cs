@@ -416,6 +416,11 @@ public sealed class QuorateServer : INodeControl, IAsyncDisposable
             }
         }
 
+        if (first == _node.Failed)
+        {
+            _node.FailRequests();
+        }
+
         await first;
     }
 }

@@ -43,15 +43,38 @@ public sealed class RealNodeStreamTests
         await node.StartAsync();
         using var client = new LongCallClient(node.ClientUrl, node.Server.CallInvoker);
         var calls = await BeginAllAsync(node, client);
-        var ofUnknownVersion = CommandCodec.ToBytes(new PutCommand("a"u8.ToArray(), default));
-        ofUnknownVersion[0] = byte.MaxValue;
 
-        _ = node.Server.Member.ProposeAsync(ofUnknownVersion, TimeSpan.FromMinutes(1)).AsTask();
+        _ = ProposeUnsupportedCommandAsync(node);
 
         Assert.Equal(
             [Stopped, Stopped, Stopped, Stopped, Stopped, "shutting_down"],
             await Task.WhenAll(calls.Select(static call => call.Ended)));
         await Assert.ThrowsAsync<Node.NodeFailedException>(() => node.Server.Stopped);
+    }
+
+    [Fact]
+    public async Task Fatal_node_error_ends_pending_requests_and_rejects_new_ones()
+    {
+        var hang = TimeSpan.FromMinutes(1);
+        await using var node = new RunningNode { ExpectsFatalError = true };
+        await node.StartAsync();
+        var kv = new KV.KVClient(node.Server.CallInvoker);
+        await kv.PutAsync(new PutRequest { Key = Bytes("a") });
+
+        await ProposeUnsupportedCommandAsync(node).WaitAsync(hang);
+
+        var read = await node.Server.Member.ReadIndexAsync(hang).AsTask().WaitAsync(hang);
+        Assert.Equal(Raft.RefusalReason.ShuttingDown, read.Refused);
+        var put = await Assert.ThrowsAsync<global::Grpc.Core.RpcException>(
+            () => kv.PutAsync(new PutRequest { Key = Bytes("a") }).ResponseAsync.WaitAsync(hang));
+        Assert.Equal(Stopped, $"{put.StatusCode} {put.Status.Detail}");
+    }
+
+    private static async Task ProposeUnsupportedCommandAsync(RunningNode node)
+    {
+        var ofUnknownVersion = CommandCodec.ToBytes(new PutCommand("a"u8.ToArray(), default));
+        ofUnknownVersion[0] = byte.MaxValue;
+        await node.Server.Member.ProposeAsync(ofUnknownVersion, TimeSpan.FromMinutes(1));
     }
 
     private static async Task<LongCall[]> BeginAllAsync(RunningNode node, LongCallClient client)
