@@ -29,7 +29,7 @@ public sealed record ClientLimits
     /// <summary>
     /// Gets the memory budget shared by all clients (<c>--memory-budget-bytes</c>), at least 32 MiB. If
     /// <see langword="null"/>, a quarter of the heap limit (or of physical memory) is shared by all nodes in the
-    /// process. The connections themselves may hold up to 1.75 times as much in addition.
+    /// process. The connections themselves may hold up to 1.9 times as much in addition.
     /// </summary>
     public long? MemoryBudgetBytes { get; init; }
 

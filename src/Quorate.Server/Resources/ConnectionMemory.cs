@@ -65,6 +65,7 @@ internal sealed class ConnectionMemory(long budgetBytes, Func<long> measureHeadr
     /// <summary>Charges buffers, or releases them if negative.</summary>
     public void AddBuffers(long bytes) => Interlocked.Add(ref _buffers, bytes);
 
-    // With the default budget, this is a third of a container's memory.
-    private static long LimitMaxFor(long budgetBytes) => Math.Min(budgetBytes, 1L << 60) / 4 * 7;
+    // With the default budget, this is about a third of a container's memory. With more, the streams of that many idle
+    // TLS watchers would leave no room in the budget for a large response.
+    private static long LimitMaxFor(long budgetBytes) => Math.Min(budgetBytes, 1L << 60) / 10 * 19;
 }

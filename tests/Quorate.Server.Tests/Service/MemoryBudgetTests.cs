@@ -60,9 +60,9 @@ public sealed class MemoryBudgetTests
     }
 
     [Theory]
-    [InlineData(500, 10_000, 11_000)]
+    [InlineData(500, 11_000, 12_000)]
     [InlineData(-1, 3000, 3100)]
-    public void Container_of_1_GiB_admits_ten_thousand_TLS_watchers_unless_its_memory_is_in_use(
+    public void Container_of_1_GiB_admits_eleven_thousand_TLS_watchers_unless_its_memory_is_in_use(
         long headroomMiB, int least, int most)
     {
         var budget = new MemoryBudget(192 * MiB, () => headroomMiB * MiB);

@@ -22,7 +22,7 @@ public sealed class IdleConnectionTests(TlsListenerTests.Node node) : IClassFixt
         using var listener = await ListenAsync("https");
         using var wire = await OpenAsync(listener);
 
-        await Wait.UntilAsync(() => Memory.Used == 40 << 10);
+        await Wait.UntilAsync(() => Memory.Used == 32 << 10);
         Assert.Equal(0, _budget.Used);
     }
 

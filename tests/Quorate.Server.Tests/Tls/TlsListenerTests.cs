@@ -169,7 +169,7 @@ public sealed class TlsListenerTests(TlsListenerTests.Node node) : IClassFixture
 
         Assert.Equal("served", await http.GetStringAsync(url));
         Assert.Equal(1, budget.Connections.Count);
-        Assert.InRange(budget.Connections.Used, 64 << 10, 256 << 10);
+        Assert.InRange(budget.Connections.Used, 56 << 10, 256 << 10);
     }
 
     public sealed class Node : IAsyncLifetime

@@ -7,12 +7,10 @@ namespace Quorate.Server;
 /// </summary>
 internal sealed class TlsStream(TlsTransport transport) : SslStream(transport)
 {
-    // The managed and native state of an established connection, and the TLS library's two record buffers.
+    // The managed and native state of an established connection, and the TLS library's two record buffers. A client's
+    // certificate is not charged: it is native memory, which the limit on resident memory covers.
     private const int StateBytes = 24 << 10;
     private const int RecordBuffersBytes = 34 << 10;
-
-    // A client's parsed certificate.
-    private const int CertificateBytes = 8 << 10;
 
     // A write of this size fits in the memory that the handshake has left behind.
     private const int PieceBytesMin = 2 << 10;
@@ -29,8 +27,7 @@ internal sealed class TlsStream(TlsTransport transport) : SslStream(transport)
     /// Reduces the memory that the stream holds while it is idle, and returns its size. Call it before the first read
     /// or write.
     /// </summary>
-    public int Shrink() => StateBytes + (IsMutuallyAuthenticated ? CertificateBytes : 0)
-        + (OpenSslBuffers.TryReleaseWhenEmpty(this) ? 0 : RecordBuffersBytes);
+    public int Shrink() => StateBytes + (OpenSslBuffers.TryReleaseWhenEmpty(this) ? 0 : RecordBuffersBytes);
 
     /// <summary>Charges this stream's buffers from now on. Call it before the first read or write.</summary>
     public void ChargeTo(ConnectionBuffers buffers) => (transport.Buffers, _pieceBytes) = (buffers, PieceBytesMin);
