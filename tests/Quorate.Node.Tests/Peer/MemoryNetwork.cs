@@ -1,3 +1,5 @@
+using System.Runtime.InteropServices;
+
 namespace Quorate.Node.Tests.Peer;
 
 /// <summary>A single-threaded network. Events are queued until <see cref="Run"/> processes them.</summary>
@@ -184,7 +186,7 @@ internal sealed class MemoryNetwork
             foreach (var piece in bytes.Chunk(7))
             {
                 _arrived.AddRange(piece);
-                _arrived.RemoveRange(0, Handler.Received(_arrived.ToArray()));
+                _arrived.RemoveRange(0, Handler.Received(CollectionsMarshal.AsSpan(_arrived)));
             }
         }
     }
