@@ -26,7 +26,7 @@ public sealed class WorkloadTests
 
     [Theory]
     [MemberData(nameof(Names))]
-    [Trait("Tier", "Simulator")]
+    [Trait("Tier", "Nightly")]
     public void Workload_passes_with_four_more_seeds(string workload) => Run(workload, from: 101, count: 4);
 
     private static void Run(string workload, int from, int count)
