@@ -40,7 +40,7 @@ internal sealed record Settings(
           --keys N               keys: 100000; with --large or --folders 1000000; with --growth up to 10000000 (5 GiB)
           --value-cache SIZE     --value-cache-bytes for the forms, but not for the build given by --before
           --seconds N            of one turn: 2; with --equal-rates 60
-          --rounds N             turns of each for a row: 3; with --tls or --before 5
+          --rounds N             turns of each for a row: 3; with --tls, --equal-rates or --before 5
           --no-syscalls          skip each row's extra turn, in which perf counts system calls
           --load PATH            a prebuilt load generator, such as {LoadFolder}/Quorate.Load from an earlier run
           --port-base N          the first port; by default, free ports are chosen
@@ -89,6 +89,7 @@ internal sealed record Settings(
         Contender[] baseline = isAlone ? []
             : isPaired ? [Prebuilt(before) with { Name = "before" }]
             : [new Contender("etcd", Build.OfEtcd(etcd), IsNative: true) { IsEtcd = true }];
+        var isNoisy = isPaired || subject is Subject.TlsCost or Subject.EqualRates;
         var load = arguments.Text("--load", "");
         var cache = arguments.Text("--value-cache", "");
         string[] flags = cache.Length > 0 ? ["--value-cache-bytes", cache] : [];
@@ -98,7 +99,7 @@ internal sealed record Settings(
             ReadRows(arguments, isPaired && subject == Subject.Throughput),
             Math.Max(1, arguments.Number("--seconds", subject == Subject.EqualRates ? 60 : 2)),
             Math.Max(6, arguments.Number("--sustained-seconds", 600)),
-            Math.Max(1, arguments.Number("--rounds", subject == Subject.TlsCost || isPaired ? 5 : 3)),
+            Math.Max(1, arguments.Number("--rounds", isNoisy ? 5 : 3)),
             Math.Max(1000, arguments.Number("--keys", keys)),
             arguments.Number("--port-base", 0),
             load.Length == 0 ? null

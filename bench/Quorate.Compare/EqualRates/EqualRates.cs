@@ -26,10 +26,7 @@ internal sealed class EqualRates(Settings settings, Report report)
         List<RateResult> results = [];
         foreach (var rate in Shares.Select(share => (int)Math.Ceiling(share * capacity)))
         {
-            for (var contender = 0; contender < settings.Contenders.Count; contender++)
-            {
-                results.Add(await OnNewClusterAsync(contender, certificates, (side, mix) => RunAsync(side, mix, rate)));
-            }
+            results.AddRange(await RunInTurnsAsync(rate, certificates));
         }
 
         Directory.Delete(folder, recursive: true);
@@ -70,7 +67,7 @@ internal sealed class EqualRates(Settings settings, Report report)
         }
     }
 
-    private static async Task SampleMemoryAsync(Side side, RateResult result, Task load)
+    private static async Task SampleMemoryAsync(Side side, RateRun result, Task load)
     {
         var nodes = side.Cluster.Nodes;
         do
@@ -79,6 +76,21 @@ internal sealed class EqualRates(Settings settings, Report report)
             result.PeakAnonymousBytes = Math.Max(result.PeakAnonymousBytes, nodes.Average(one => one.AnonymousBytes));
         }
         while (await Task.WhenAny(load, Task.Delay(TimeSpan.FromSeconds(1))) != load);
+    }
+
+    private async Task<List<RateResult>> RunInTurnsAsync(int rate, Certificates certificates)
+    {
+        List<RateResult> results = [.. settings.Contenders.Select(one => new RateResult(one.Name, rate, []))];
+        for (var round = 0; round < settings.Rounds; round++)
+        {
+            foreach (var (contender, result) in results.Index())
+            {
+                var run = await OnNewClusterAsync(contender, certificates, (side, mix) => RunAsync(side, mix, rate));
+                result.Runs.Add(run);
+            }
+        }
+
+        return results;
     }
 
     private async Task<T> OnNewClusterAsync<T>(
@@ -92,9 +104,9 @@ internal sealed class EqualRates(Settings settings, Report report)
         return await measure(side, mix);
     }
 
-    private async Task<RateResult> RunAsync(Side side, KubernetesMix mix, int rate)
+    private async Task<RateRun> RunAsync(Side side, KubernetesMix mix, int rate)
     {
-        var result = new RateResult(side.Name, rate);
+        var result = new RateRun();
         await OpenLoop.RunAsync(rate, rate * WarmUpSeconds, mix.SendAsync);
         var warmUpEvents = mix.EventsExpected;
         using var stop = new CancellationTokenSource();
@@ -131,23 +143,32 @@ internal sealed class EqualRates(Settings settings, Report report)
     private void Print(double capacity, List<RateResult> results)
     {
         report.Line($"{KubernetesMix.Description} Clients and peers use mutual TLS. With {InFlight} in flight, "
-            + $"{settings.Contenders[0].Name} served {capacity:N0} of these requests per second. Each column is one "
-            + $"open-loop run of {settings.Seconds} s on a new cluster, compacted every {CompactionSeconds} s. "
+            + $"{settings.Contenders[0].Name} served {capacity:N0} of these requests per second. Each figure is the "
+            + $"median of {settings.Rounds} open-loop runs of {settings.Seconds} s. Each run has a new cluster, which "
+            + $"is compacted every {CompactionSeconds} s. "
             + "Latencies are p50 / p99 / p99.9 in ms, from the time at which the request was due. They include the "
             + "send delay, by which the load generator was late.");
         report.Line();
         Row("", static one => $"{one.Contender}, {one.PerSecond:N0} per second");
         report.Line($"|---|{string.Concat(results.Select(static _ => "--:|"))}");
-        foreach (var row in results[0].Rows)
+        foreach (var row in results[0].Runs[0].Rows)
         {
             Row(row, one => string.Join(" / ", RateResult.Percentiles.Select(p => $"{one.MillisecondsAt(row, p):F1}")));
         }
 
-        Row("CPU of all members, % of a core", static one => $"{100 * one.Cores:F0}");
-        Row("peak resident memory per member, MiB", static one => $"{one.PeakResidentBytes / Mebibyte:F0}");
-        Row("peak anonymous memory per member, MiB", static one => $"{one.PeakAnonymousBytes / Mebibyte:F0}");
+        Row("p99 of each run", static one => EachRun(one, percentile: 99));
+        Row("p99.9 of each run", static one => EachRun(one, percentile: 99.9));
+        MedianRow("CPU of all members, % of a core", static run => 100 * run.Cores);
+        MedianRow("peak resident memory per member, MiB", static run => run.PeakResidentBytes / Mebibyte);
+        MedianRow("peak anonymous memory per member, MiB", static run => run.PeakAnonymousBytes / Mebibyte);
         report.Line();
         report.Line($"Failed requests: {_errors}.");
+
+        static string EachRun(RateResult result, double percentile) =>
+            string.Join(' ', result.Runs.Select(run => $"{run.MillisecondsAt(RateResult.AllRequests, percentile):F0}"));
+
+        void MedianRow(string title, Func<RateRun, double> figure) =>
+            Row(title, one => $"{one.Runs.Median(figure):F0}");
 
         void Row(string title, Func<RateResult, string> cell) =>
             report.Line($"| {title} | {string.Join(" | ", results.Select(cell))} |");
