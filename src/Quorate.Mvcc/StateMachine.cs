@@ -249,8 +249,12 @@ public sealed class StateMachine : IDisposable
         {
             Publish();
         }
+        else if (_table.HasSweepBacklog)
+        {
+            Sweep();
+        }
 
-        return _compactor.HasWork(_pins);
+        return _compactor.HasWork(_pins) || _table.HasSweepBacklog;
     }
 
     /// <summary>
@@ -259,7 +263,7 @@ public sealed class StateMachine : IDisposable
     public bool CanCompact()
     {
         _board.Pins.Collect(_pins);
-        return _compactor.HasWork(_pins);
+        return _compactor.HasWork(_pins) || _table.HasSweepBacklog;
     }
 
     /// <summary>Begins a snapshot of the current state, in constant time.</summary>
