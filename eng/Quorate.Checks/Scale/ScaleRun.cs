@@ -12,8 +12,8 @@ internal sealed class ScaleRun(CheckContext context, int keys)
 {
     public const int ValueBytes = 256;
 
-    /// <summary>A fifth of this is more than one revert may write.</summary>
-    public const int KeysMin = 150_000;
+    /// <summary>A tenth of this is more than one revert may write.</summary>
+    public const int KeysMin = 300_000;
 
     private const int Folders = 100, BusyKeys = 10_000;
 
@@ -21,6 +21,7 @@ internal sealed class ScaleRun(CheckContext context, int keys)
     private const long Stride = 1_000_000_007;
 
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(10), ProbeInterval = TimeSpan.FromMilliseconds(80);
+    private static readonly TimeSpan CheckpointWait = TimeSpan.FromSeconds(6);
 
     private readonly Cluster _cluster = context.NewCluster(nodes: 3, subfolder: $"{keys}");
     private readonly string _folder = Path.Combine(context.Folder, $"{keys}");
@@ -124,9 +125,9 @@ internal sealed class ScaleRun(CheckContext context, int keys)
 
     private async Task DeleteAsync()
     {
-        // One delete of half of ten million keys would stop other requests for longer than their timeout.
-        var firstDeleted = KeyOf(keys / 5 * 4).ToStringUtf8();
-        await MeasureCommandAsync("delete of a fifth", "del", firstDeleted, "g", "--yes", Endpoint);
+        // One delete of several million keys would stop other requests for longer than their timeout.
+        var firstDeleted = KeyOf(keys / 10 * 9).ToStringUtf8();
+        await MeasureCommandAsync("delete of a tenth", "del", firstDeleted, "g", "--yes", Endpoint);
         var history = (await RunAsync("history", firstDeleted, "--limit=1", "--json", Endpoint)).Succeeded();
         var revision = JsonNode.Parse(history.Output)!["changes"]![0]!["revision"];
         Add(await Meter.MeasureAsync("rejected revert", _cluster.Nodes, async () =>
@@ -135,9 +136,12 @@ internal sealed class ScaleRun(CheckContext context, int keys)
             context.Require(revert.Output.Contains("in parts", StringComparison.Ordinal), $"revert: {revert.Output}");
             return revert;
         }));
-        foreach (var folders in (string[])["f5", "f6", "f7"])
+        foreach (var folders in (string[])["f5", "f6", "f7", "f8"])
         {
             (await RunAsync("del", folders, "--prefix", "--yes", Endpoint)).Succeeded();
+
+            // Puts can wait for the checkpoint that saves so many deletes, which is not the cost of the compaction.
+            await Task.Delay(CheckpointWait);
         }
 
         await MeasureCommandAsync("compaction of half", "compact", "--physical", "--timeout=10m", Endpoint);
