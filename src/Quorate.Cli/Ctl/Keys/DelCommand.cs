@@ -2,6 +2,7 @@ using System.CommandLine;
 using Quorate.Cli.Ctl.History;
 using Quorate.Cli.Errors;
 using Quorate.Cli.Platform;
+using Quorate.Client;
 
 namespace Quorate.Cli.Ctl.Keys;
 
@@ -23,9 +24,13 @@ internal static class DelCommand
             var delete = deletes.Read(parsed);
             await ConfirmationPrompt.At(context)
                 .ConfirmRangeAsync(call, delete.Keys, parsed.GetValue(yes), cancellationToken);
-            call.NewPrinter().Print(await call.AskAsync(
-                client => client.Kv.DeleteAsync(delete.Keys, delete.Options, cancellationToken), cancellationToken));
+            call.NewPrinter().Print(await (delete.Keys.IsOneKey
+                ? call.AskAsync(DeleteAsync, cancellationToken)
+                : call.AskSlowAsync("deleting", DeleteAsync, cancellationToken)));
             return ExitCodes.Ok;
+
+            Task<DeleteAnswer> DeleteAsync(IQuorateClient client) =>
+                client.Kv.DeleteAsync(delete.Keys, delete.Options, cancellationToken);
         });
         return command;
     }
