@@ -249,12 +249,8 @@ public sealed class StateMachine : IDisposable
         {
             Publish();
         }
-        else if (_table.HasSweepBacklog)
-        {
-            Sweep();
-        }
 
-        return _compactor.HasWork(_pins) || _table.HasSweepBacklog;
+        return _compactor.HasWork(_pins);
     }
 
     /// <summary>
@@ -263,7 +259,7 @@ public sealed class StateMachine : IDisposable
     public bool CanCompact()
     {
         _board.Pins.Collect(_pins);
-        return _compactor.HasWork(_pins) || _table.HasSweepBacklog;
+        return _compactor.HasWork(_pins);
     }
 
     /// <summary>Begins a snapshot of the current state, in constant time.</summary>

@@ -28,28 +28,6 @@ public sealed unsafe class IndexMemoryTests
     }
 
     [Fact]
-    public void Blocks_that_a_reader_held_are_freed_in_bounded_sweeps()
-    {
-        const int PerSweep = 32;
-        using var memory = new IndexMemory(retiredMax: 1000, poison: false);
-        var pins = new PinTable();
-        var slot = pins.Take(1);
-        var key = new byte[KvTable.SweepBytesMax / PerSweep];
-        for (var count = 0; count < PerSweep + 5; count++)
-        {
-            memory.Retire((void*)memory.NewSeparator(key, batch: 1), batch: 2);
-        }
-
-        memory.Sweep(pins);
-        slot.Release();
-
-        memory.Sweep(pins);
-        Assert.Equal((5, true), (memory.RetiredCount, memory.IsSweepDue));
-        memory.Sweep(pins);
-        Assert.Equal((0L, false), (memory.BytesAllocated, memory.IsSweepDue));
-    }
-
-    [Fact]
     public void A_memory_block_created_and_discarded_in_the_same_write_batch_is_freed_immediately()
     {
         using var memory = new IndexMemory(retiredMax: 1, poison: false);

@@ -20,7 +20,6 @@ internal sealed unsafe class IndexMemory(int retiredMax, bool poison) : IDisposa
     private readonly List<nint> _poisoned = [];
     private readonly List<Retired> _fresh = [];
     private readonly List<Retired> _held = [];
-    private readonly Stack<nint> _unreachable = new();
     private readonly List<long> _pins = [];
     private long _heldOldestPin;
     private int _heldScanAt;
@@ -32,13 +31,10 @@ internal sealed unsafe class IndexMemory(int retiredMax, bool poison) : IDisposa
     public long TreeBytes { get; private set; }
 
     /// <summary>The number of blocks that have left the tree but are not freed yet.</summary>
-    public int RetiredCount => _fresh.Count + _held.Count + _unreachable.Count;
+    public int RetiredCount => _fresh.Count + _held.Count;
 
     /// <summary>Whether enough blocks have been removed from the tree to make a <c>Sweep</c> worthwhile.</summary>
-    public bool IsSweepDue => _fresh.Count >= retiredMax || HasBacklog;
-
-    /// <summary>Whether the last sweep stopped at its limit, and left blocks that could be freed.</summary>
-    public bool HasBacklog => _unreachable.Count > 0;
+    public bool IsSweepDue => _fresh.Count >= retiredMax;
 
     public IndexNode* NewNode(BlockKind kind, long batch)
     {
@@ -93,12 +89,6 @@ internal sealed unsafe class IndexMemory(int retiredMax, bool poison) : IDisposa
             _heldOldestPin = oldest;
             _heldScanAt = (2 * _held.Count) + retiredMax;
         }
-
-        for (var freedBytes = 0L; freedBytes < KvTable.SweepBytesMax && _unreachable.TryPop(out var block);)
-        {
-            freedBytes += ((BlockHead*)block)->Bytes;
-            Free(block);
-        }
     }
 
     /// <summary>Frees a block that the tree no longer needs, without regard to readers.</summary>
@@ -146,14 +136,13 @@ internal sealed unsafe class IndexMemory(int retiredMax, bool poison) : IDisposa
         }
 
         FreeSpares();
-        foreach (var block in _poisoned.Concat(_unreachable))
+        foreach (var block in _poisoned)
         {
             NativeMemory.Free((void*)block);
         }
 
         _fresh.Clear();
         _held.Clear();
-        _unreachable.Clear();
         _poisoned.Clear();
         BytesAllocated = 0;
         TreeBytes = 0;
@@ -193,7 +182,7 @@ internal sealed unsafe class IndexMemory(int retiredMax, bool poison) : IDisposa
             }
             else
             {
-                _unreachable.Push(_held[i].Block);
+                Free(_held[i].Block);
             }
         }
 

@@ -26,9 +26,6 @@ internal sealed unsafe class RevisionLog(IRecordChunks chunks, int chunkBytes) :
 
     public int RetiredCount => _retired.Count;
 
-    /// <summary>Whether the last sweep stopped at its limit, so that more chunks may be ready to be freed.</summary>
-    public bool HasBacklog { get; private set; }
-
     public IRecordChunks Chunks => chunks;
 
     public RecordSequence Sequence => new(_parts, Count, Count == 0 ? 0 : _parts[Count - 1].Chunk.Used);
@@ -166,23 +163,21 @@ internal sealed unsafe class RevisionLog(IRecordChunks chunks, int chunkBytes) :
     public void Sweep(List<long> pins)
     {
         var oldest = pins.Count > 0 ? pins[0] : 0;
-        if (oldest == _sweptOldestPin && _retired.Count == _sweptCount && !HasBacklog)
+        if (oldest == _sweptOldestPin && _retired.Count == _sweptCount)
         {
             return;
         }
 
         var kept = 0;
-        var bytesLeft = KvTable.SweepBytesMax;
         for (var i = 0; i < _retired.Count; i++)
         {
             var retired = _retired[i];
-            if (bytesLeft <= 0 || PinTable.IsAnyPinned(pins, retired.Chunk.BornIn, retired.RetiredIn))
+            if (PinTable.IsAnyPinned(pins, retired.Chunk.BornIn, retired.RetiredIn))
             {
                 _retired[kept++] = retired;
             }
             else
             {
-                bytesLeft -= retired.Chunk.Capacity;
                 SetHeld(retired.Chunk, 0);
                 chunks.Drop(retired.Chunk);
             }
@@ -191,7 +186,6 @@ internal sealed unsafe class RevisionLog(IRecordChunks chunks, int chunkBytes) :
         _retired.RemoveRange(kept, _retired.Count - kept);
         _sweptOldestPin = oldest;
         _sweptCount = kept;
-        HasBacklog = bytesLeft <= 0;
     }
 
     public void Dispose() => chunks.Dispose();

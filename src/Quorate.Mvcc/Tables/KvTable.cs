@@ -8,12 +8,6 @@ namespace Quorate.Mvcc;
 /// </summary>
 internal sealed unsafe class KvTable : IVersionSink, IDisposable
 {
-    /// <summary>
-    /// About how much memory of the index, and of records, one sweep frees. A view that was open during a large
-    /// compaction holds a second copy of both, and freeing that at once would stall apply.
-    /// </summary>
-    public const long SweepBytesMax = 32 << 20;
-
     private readonly IndexMemory _memory;
     private readonly List<long> _pins = [];
     private readonly MemoryRecordChunks _chunks;
@@ -71,9 +65,6 @@ internal sealed unsafe class KvTable : IVersionSink, IDisposable
     public bool HasRetired => Log.RetiredCount > 0 || Segments is { HasRetired: true };
 
     public bool IsSweepDue => _memory.IsSweepDue || HasRetired;
-
-    /// <summary>Whether the last sweep stopped at <see cref="SweepBytesMax"/>.</summary>
-    public bool HasSweepBacklog => _memory.HasBacklog || Log.HasBacklog;
 
     public StateMachineStats Stats => new()
     {

@@ -59,31 +59,6 @@ public sealed class HeldMemoryTests
         Assert.True(mostHeld > 10 * LastingOf(viewed.State.Stats));
     }
 
-    [Fact]
-    public void Memory_that_a_view_held_is_freed_in_steps_without_further_writes()
-    {
-        const int ValueBytes = 1 << 20;
-        using var store = new StoreDriver(Checkpoints.Options(new MemoryRecordStore()));
-        for (var bytes = 0L; bytes < 3 * KvTable.SweepBytesMax; bytes += ValueBytes)
-        {
-            store.Apply(new PutCommand(StoreDriver.Bytes($"key/{bytes}"), new byte[ValueBytes]));
-        }
-
-        using (store.State.OpenView())
-        {
-            Checkpoints.Take(store.State);
-        }
-
-        var log = store.State.Table.Log;
-        var held = log.HeldBytes;
-        store.Put("next", "write");
-
-        Assert.InRange(held - log.HeldBytes, KvTable.SweepBytesMax, KvTable.SweepBytesMax + (2 * ValueBytes));
-        Assert.True(store.State.CanCompact());
-        store.CompactFully();
-        Assert.Equal(0, log.HeldBytes);
-    }
-
     private static long LastingOf(StateMachineStats stats) =>
         stats.NativeBytes - stats.ValueBlockBytes - stats.HeldBytes;
 
