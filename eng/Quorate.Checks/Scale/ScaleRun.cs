@@ -17,7 +17,8 @@ internal sealed class ScaleRun(CheckContext context, int keys)
 
     private const int Folders = 100, BusyKeys = 10_000;
 
-    // A prime stride loads the keys out of order, so the deletes leave each segment file half empty.
+    // A prime stride visits every key once. At the default sizes, that loads them in seven ascending passes, so the
+    // deletes leave whole segment files unused.
     private const long Stride = 1_000_000_007;
 
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(10), ProbeInterval = TimeSpan.FromMilliseconds(80);
