@@ -183,7 +183,7 @@ internal sealed unsafe class StateCheckpoint : IDisposable
         dead[^1] >>= unusedBits;
         var liveRows = 0;
         var liveBytes = 0L;
-        Seek(segment.FirstRevision, segment.FirstRow, segment.LastRow);
+        Seek(segment.FirstRow, segment.LastRow);
         for (var record = Next(); record is not null; record = Next())
         {
             if (_floors.Keeps(record))
@@ -214,12 +214,12 @@ internal sealed unsafe class StateCheckpoint : IDisposable
             var segment = _marked[_at];
             _withDamagedIndex = segment.File.Damage == SegmentDamage.Index ? segment : null;
             ReplacedBytes += segment.DiskBytes;
-            Seek(segment.FirstRevision, segment.FirstRow, segment.LastRow);
+            Seek(segment.FirstRow, segment.LastRow);
         }
         else
         {
             _withDamagedIndex = null;
-            Seek(_set.TailRevision, _set.TailStart, TailEnd.Row - 1);
+            Seek(_set.TailStart, TailEnd.Row - 1);
         }
 
         _at++;
@@ -286,17 +286,10 @@ internal sealed unsafe class StateCheckpoint : IDisposable
             : throw Owner.Options.Store!.ChangedInMemory(record->ModRevision);
     }
 
-    private void Seek(long revision, long firstRow, long lastRow)
+    private void Seek(long firstRow, long lastRow)
     {
-        // A revision's records may span segment files, so the scan may start too early. Skip the records numbered below
-        // firstRow.
-        _records = RecordScan.From(_view.Root.Records, revision);
+        _records = RecordScan.FromRow(_view.Root.Records, firstRow);
         _lastRow = lastRow;
-        var ahead = _records;
-        for (var record = ahead.Next(); record is not null && record->Row < firstRow; record = ahead.Next())
-        {
-            _records = ahead;
-        }
     }
 
     private Record* Next()

@@ -5,16 +5,15 @@ namespace Quorate.Mvcc;
 /// <c>Read</c>, and iteration can continue after <c>Read</c> throws. The view must stay open, and must be backed by an
 /// <c>IRecordStore</c>.
 /// </summary>
-/// <param name="view">The view.</param>
-/// <param name="revision">The revision to begin at.</param>
-/// <param name="isScan">Whether to read ahead and bypass the value cache.</param>
-internal sealed unsafe class VersionCursor(ReadView view, long revision, bool isScan) : IDisposable
+internal sealed unsafe class VersionCursor : IDisposable
 {
-    private readonly ValueReader _values =
-        isScan ? ValueReader.ForScan(view.Root.Segments) : new ValueReader(view.Root.Segments);
-
-    private RecordScan _scan = RecordScan.From(view.Root.Records, revision);
+    private readonly ReadView _view;
+    private readonly ValueReader _values;
+    private RecordScan _scan;
     private Record* _record;
+
+    private VersionCursor(ReadView view, RecordScan scan, ValueReader values) =>
+        (_view, _scan, _values) = (view, scan, values);
 
     /// <summary>Identifies the current version's value.</summary>
     public ValueId Id => ValueId.Of(SegmentRow.Of(_record));
@@ -31,9 +30,17 @@ internal sealed unsafe class VersionCursor(ReadView view, long revision, bool is
         get
         {
             var at = Volatile.Read(ref _record->SupersededAt);
-            return at > 0 && at <= view.Revision.Value ? at : null;
+            return at > 0 && at <= _view.Revision.Value ? at : null;
         }
     }
+
+    /// <summary>Begins at a revision, and reads values through the value cache.</summary>
+    public static VersionCursor AtRevision(ReadView view, long revision) =>
+        new(view, RecordScan.From(view.Root.Records, revision), new ValueReader(view.Root.Segments));
+
+    /// <summary>Begins at a row, and reads ahead without using the value cache.</summary>
+    public static VersionCursor ScanFromRow(ReadView view, long row) =>
+        new(view, RecordScan.FromRow(view.Root.Records, row), ValueReader.ForScan(view.Root.Segments));
 
     /// <summary>Moves to the next version. Returns false if there is none.</summary>
     public bool MoveNext()
@@ -42,7 +49,7 @@ internal sealed unsafe class VersionCursor(ReadView view, long revision, bool is
         {
             _record = _scan.Next();
         }
-        while (_record is not null && !view.Root.Floors.Keeps(_record));
+        while (_record is not null && !_view.Root.Floors.Keeps(_record));
 
         return _record is not null;
     }

@@ -27,41 +27,13 @@ internal unsafe struct RecordScan(RecordSequence records)
     private byte* _end;
 
     /// <summary>Starts a scan at the first record whose revision is at least the given one.</summary>
-    public static RecordScan From(RecordSequence records, long revision)
-    {
-        // Find the last ChunkPart whose first record is older than the revision. The revision's records may begin in
-        // that part and continue in the next.
-        var low = 0;
-        var high = records.Count;
-        while (low < high)
-        {
-            var middle = (low + high) >> 1;
-            var (chunk, start, _) = records.Parts[middle];
-            var first = (Record*)(chunk.Address + start);
-            if (first->ModRevision < revision)
-            {
-                low = middle + 1;
-            }
-            else
-            {
-                high = middle;
-            }
-        }
+    public static RecordScan From(RecordSequence records, long revision) => From<ByRevision>(records, revision);
 
-        var scan = new RecordScan(records) { _next = Math.Max(low - 1, 0) };
-        scan.SkipOlderThan(revision);
-        for (var record = scan.Next(); record is not null; record = scan.Next())
-        {
-            if (record->ModRevision >= revision)
-            {
-                // Step back, so that the caller's first Next returns this record.
-                scan._at = (byte*)record;
-                break;
-            }
-        }
-
-        return scan;
-    }
+    /// <summary>
+    /// Starts a scan at the first record whose <see cref="Record.Row"/> is at least the given one. The store must have
+    /// segment files.
+    /// </summary>
+    public static RecordScan FromRow(RecordSequence records, long row) => From<ByRow>(records, row);
 
     /// <summary>The next record, or null at the end.</summary>
     public Record* Next()
@@ -84,6 +56,43 @@ internal unsafe struct RecordScan(RecordSequence records)
     /// <summary>The position of the record that <see cref="Next"/> has just returned.</summary>
     public readonly ulong PositionOf(Record* last) => _chunk!.Position + (ulong)((nint)last - _chunk.Address);
 
+    private static RecordScan From<TOrder>(RecordSequence records, long start)
+        where TOrder : struct, IOrder
+    {
+        // Find the last part whose first record is before the start. A revision's records may begin in that part and
+        // continue in the next.
+        var low = 0;
+        var high = records.Count;
+        while (low < high)
+        {
+            var middle = (low + high) >> 1;
+            var (chunk, offset, _) = records.Parts[middle];
+            var first = (Record*)(chunk.Address + offset);
+            if (TOrder.Of(first) < start)
+            {
+                low = middle + 1;
+            }
+            else
+            {
+                high = middle;
+            }
+        }
+
+        var scan = new RecordScan(records) { _next = Math.Max(low - 1, 0) };
+        scan.SkipBefore<TOrder>(start);
+        for (var record = scan.Next(); record is not null; record = scan.Next())
+        {
+            if (TOrder.Of(record) >= start)
+            {
+                // Step back, so that the caller's first Next returns this record.
+                scan._at = (byte*)record;
+                break;
+            }
+        }
+
+        return scan;
+    }
+
     private void EnterNextPart()
     {
         (_chunk, var start, var end) = records.Parts[_next++];
@@ -91,9 +100,10 @@ internal unsafe struct RecordScan(RecordSequence records)
         _end = (byte*)_chunk.Address + (_next == records.Count ? records.TailEnd : end);
     }
 
-    // Moves to the next chunk part, and uses the chunk's sparse index of record offsets (Marks) to skip records older
-    // than the revision. It searches from the end, because watchers usually want recent revisions.
-    private void SkipOlderThan(long revision)
+    // Moves to the next chunk part, and uses the chunk's sparse index of record offsets (Marks) to skip records before
+    // the start. It searches from the end, because watchers usually want recent revisions.
+    private void SkipBefore<TOrder>(long start)
+        where TOrder : struct, IOrder
     {
         if (_next == records.Count)
         {
@@ -105,11 +115,27 @@ internal unsafe struct RecordScan(RecordSequence records)
         for (var i = marks.Length - 1; i >= 0; i--)
         {
             var marked = (byte*)_chunk.Address + marks[i];
-            if (marked > _at && marked < _end && ((Record*)marked)->ModRevision < revision)
+            if (marked > _at && marked < _end && TOrder.Of((Record*)marked) < start)
             {
                 _at = marked;
                 return;
             }
         }
+    }
+
+    // A number that never decreases from one record to the next.
+    private interface IOrder
+    {
+        static abstract long Of(Record* record);
+    }
+
+    private readonly struct ByRevision : IOrder
+    {
+        public static long Of(Record* record) => record->ModRevision;
+    }
+
+    private readonly struct ByRow : IOrder
+    {
+        public static long Of(Record* record) => record->Row;
     }
 }

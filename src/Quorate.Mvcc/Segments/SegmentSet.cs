@@ -8,13 +8,12 @@ namespace Quorate.Mvcc;
 /// <param name="Files">The segments of the last checkpoint.</param>
 /// <param name="Tail">The memory blocks. The first may also hold values that are already in a file.</param>
 /// <param name="TailStart">The first row that is in no file.</param>
-/// <param name="TailRevision">No version in the tail is older than this revision.</param>
 /// <param name="Floors">
 /// The compact revision of each key range at the last checkpoint. The files hold no older history.
 /// </param>
 /// <param name="Cache">Values that were read from files.</param>
 internal sealed record SegmentSet(
-    Segment[] Files, TailBlock[] Tail, long TailStart, long TailRevision, HistoryFloors Floors, ValueCache Cache)
+    Segment[] Files, TailBlock[] Tail, long TailStart, HistoryFloors Floors, ValueCache Cache)
 {
     /// <summary>The segment and offset of a value that is not in the tail.</summary>
     public (Segment Segment, int Offset) Locate(long row)

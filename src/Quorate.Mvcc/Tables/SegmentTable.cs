@@ -19,7 +19,7 @@ internal sealed class SegmentTable(RevisionLog log, StateMachineOptions options)
 
     /// <summary>The segment files and memory blocks that currently hold the values.</summary>
     public SegmentSet Current { get; private set; } =
-        new([], [], TailStart: 1, TailRevision: 0, HistoryFloors.None, new ValueCache(bytes: 0));
+        new([], [], TailStart: 1, HistoryFloors.None, new ValueCache(bytes: 0));
 
     /// <summary>
     /// Where the next value will be appended. <c>Row</c> is the sequence number that the value will get. <c>Bytes</c>
@@ -133,7 +133,7 @@ internal sealed class SegmentTable(RevisionLog log, StateMachineOptions options)
     {
         files = [.. files.Select(segment => segment.BornIn == 0 ? segment with { BornIn = _batch } : segment)];
         var floors = new HistoryFloors(tables.Floors.Ranges, meta.CompactRevision.Value);
-        Current = new SegmentSet(files, tail, tailStart, meta.Revision.Value + 1, floors, ResizeCache());
+        Current = new SegmentSet(files, tail, tailStart, floors, ResizeCache());
         FileBytes = files.Sum(static segment => segment.DiskBytes);
         _hasRewriteLeft = RewritePlan.Choose(files, options.SegmentBytes, options.SegmentBytes).Contains(true);
     }

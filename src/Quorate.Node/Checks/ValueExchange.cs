@@ -92,7 +92,7 @@ internal sealed class ValueExchange(StateInUse state, LogRanges log, GroupLink l
             return new ValueCopy(CopyStatus.Unknown, []);
         }
 
-        using var versions = new VersionCursor(view, id.Revision, isScan: false);
+        using var versions = VersionCursor.AtRevision(view, id.Revision);
         try
         {
             if (versions.MoveTo(id))

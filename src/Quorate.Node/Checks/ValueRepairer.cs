@@ -181,8 +181,8 @@ internal sealed class ValueRepairer(
         if (file.NeedsScan && mayScan)
         {
             file.BeginScan();
-            var next = (Revision: 0L, Row: 0L);
-            while (Scan(file.Id, ref next))
+            var nextRow = 0L;
+            while (Scan(file.Id, ref nextRow))
             {
                 yield return true;
             }
@@ -205,7 +205,7 @@ internal sealed class ValueRepairer(
 
     // Verifies the next values of a file by reading them, and returns whether there are more. Read errors need no
     // handling here, because the read itself records the value as damaged.
-    private bool Scan(ulong file, ref (long Revision, long Row) next)
+    private bool Scan(ulong file, ref long nextRow)
     {
         using var view = state.OpenView();
         if (Array.Find(view.Root.Segments!.Files, segment => segment.Info.Id == file) is not { } found)
@@ -214,16 +214,10 @@ internal sealed class ValueRepairer(
             return false;
         }
 
-        using var versions = new VersionCursor(view, Math.Max(next.Revision, found.FirstRevision), isScan: true);
+        using var versions = VersionCursor.ScanFromRow(view, Math.Max(nextRow, found.FirstRow));
         for (var read = 0L; versions.MoveNext() && versions.Row <= found.LastRow;)
         {
-            // The cursor starts at a whole revision, whose first rows may be verified already or in an earlier file.
-            if (versions.Row < Math.Max(next.Row, found.FirstRow))
-            {
-                continue;
-            }
-
-            next = (versions.Id.Revision, versions.Row + 1);
+            nextRow = versions.Row + 1;
             try
             {
                 read += Record.HeadBytes + versions.Read().Length;

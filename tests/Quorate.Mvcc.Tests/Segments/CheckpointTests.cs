@@ -72,6 +72,27 @@ public sealed class CheckpointTests
     }
 
     [Fact]
+    public void A_scan_can_start_at_any_row_of_a_revision_that_spans_many_files()
+    {
+        const int Keys = 500;
+        using var store = Filled(Keys);
+        store.Delete("key", "kez");
+        Checkpoints.Take(store.State);
+        using var view = store.State.OpenView();
+
+        Assert.InRange(view.Root.Segments!.Files.Count(file => file.FirstRevision == view.Revision.Value), 10, Keys);
+        for (var row = 1; row <= 2 * Keys; row++)
+        {
+            using var versions = VersionCursor.ScanFromRow(view, row);
+            Assert.True(versions.MoveNext());
+            Assert.Equal(row, versions.Row);
+        }
+
+        using var beyond = VersionCursor.ScanFromRow(view, (2 * Keys) + 1);
+        Assert.False(beyond.MoveNext());
+    }
+
+    [Fact]
     public void Loading_a_checkpoint_reads_no_values_from_disk()
     {
         using var store = Filled(keys: 500);

@@ -79,7 +79,7 @@ internal sealed class SpreadDamage(SimCluster cluster, SimRandom random)
     private static List<Stored> ListValues(SimNode node)
     {
         using var view = node.Member!.OpenView();
-        using var versions = new VersionCursor(view, revision: 0, isScan: true);
+        using var versions = VersionCursor.ScanFromRow(view, row: 0);
         var (values, segments) = (new List<Stored>(), view.Root.Segments!);
         SimSegment? files = null;
         while (versions.MoveNext() && versions.Row < segments.TailStart)
@@ -131,7 +131,7 @@ internal sealed class SpreadDamage(SimCluster cluster, SimRandom random)
     private static void RequireReads(SimNode node, HashSet<ValueId> lost)
     {
         using var view = node.Member!.OpenView();
-        using var versions = new VersionCursor(view, revision: 0, isScan: true);
+        using var versions = VersionCursor.ScanFromRow(view, row: 0);
         while (versions.MoveNext())
         {
             try

@@ -193,7 +193,7 @@ internal sealed class OpenBackup : IDisposable
         foreach (var segment in toScan)
         {
             cancellationToken.ThrowIfCancellationRequested();
-            using var versions = new VersionCursor(_view, segment.FirstRevision, isScan: true);
+            using var versions = VersionCursor.ScanFromRow(_view, segment.FirstRow);
             while (versions.MoveNext() && versions.Row <= segment.LastRow)
             {
                 // An unreadable old version is left out by starting the history at the revision that replaced it.
