@@ -22,7 +22,6 @@ internal sealed class ScaleRun(CheckContext context, int keys)
     private const long Stride = 1_000_000_007;
 
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(10), ProbeInterval = TimeSpan.FromMilliseconds(80);
-    private static readonly TimeSpan CheckpointWait = TimeSpan.FromSeconds(6);
 
     private readonly Cluster _cluster = context.NewCluster(nodes: 3, subfolder: $"{keys}");
     private readonly string _folder = Path.Combine(context.Folder, $"{keys}");
@@ -127,9 +126,17 @@ internal sealed class ScaleRun(CheckContext context, int keys)
     private async Task DeleteAsync()
     {
         // One delete of several million keys would stop other requests for longer than their timeout.
-        var firstDeleted = KeyOf(keys / 10 * 9).ToStringUtf8();
-        await MeasureCommandAsync("delete of a tenth", "del", firstDeleted, "g", "--yes", Endpoint);
-        var history = (await RunAsync("history", firstDeleted, "--limit=1", "--json", Endpoint)).Succeeded();
+        List<StepResult> deletes = [];
+        foreach (var folders in (string[])["f5", "f6", "f7", "f8", "f9"])
+        {
+            deletes.Add(await Meter.MeasureAsync("delete of a tenth", _cluster.Nodes, () =>
+                RunCheckedAsync(["del", folders, "--prefix", "--yes", Endpoint])));
+            Console.WriteLine($"{keys:N0} keys, {folders}: {deletes[^1]}");
+        }
+
+        Add(StepResult.MedianOf(deletes));
+        var deleted = KeyOf(keys - 1).ToStringUtf8();
+        var history = (await RunAsync("history", deleted, "--limit=1", "--json", Endpoint)).Succeeded();
         var revision = JsonNode.Parse(history.Output)!["changes"]![0]!["revision"];
         Add(await Meter.MeasureAsync("rejected revert", _cluster.Nodes, async () =>
         {
@@ -137,14 +144,6 @@ internal sealed class ScaleRun(CheckContext context, int keys)
             context.Require(revert.Output.Contains("in parts", StringComparison.Ordinal), $"revert: {revert.Output}");
             return revert;
         }));
-        foreach (var folders in (string[])["f5", "f6", "f7", "f8"])
-        {
-            (await RunAsync("del", folders, "--prefix", "--yes", Endpoint)).Succeeded();
-
-            // Puts can wait for the checkpoint that saves so many deletes, which is not the cost of the compaction.
-            await Task.Delay(CheckpointWait);
-        }
-
         await MeasureCommandAsync("compaction of half", "compact", "--physical", "--timeout=10m", Endpoint);
     }
 

@@ -9,6 +9,16 @@ internal sealed record StepResult(string Name, double Seconds, long PeakBytes, d
 
     /// <summary>The longest time for which the operation's command printed nothing.</summary>
     public TimeSpan Silence { get; init; }
+
+    /// <summary>Combines repetitions of one operation: the median of each time, and the worst of the rest.</summary>
+    public static StepResult MedianOf(List<StepResult> runs) => new(
+        runs[0].Name, runs.Median(static run => run.Seconds), runs.Max(static run => run.PeakBytes),
+        runs.Median(static run => run.PutP99Ms), runs.Median(static run => run.GetP99Ms))
+    {
+        FailedRequests = runs.Sum(static run => run.FailedRequests),
+        Elections = runs.Sum(static run => run.Elections),
+        Silence = runs.Max(static run => run.Silence),
+    };
 }
 
 /// <summary>One operation on the smaller and the larger store, with the ratios of its figures.</summary>
