@@ -15,6 +15,7 @@ using System.ComponentModel;
 using System.Diagnostics;
 using System.Formats.Tar;
 using System.IO.Compression;
+using System.Text.RegularExpressions;
 
 string[] systems = ["linux-x64", "linux-arm64", "win-x64", "osx-arm64"];
 string[] targets = ["aot", "server", "deb", .. systems];
@@ -59,7 +60,7 @@ catch (Exception e) when (e is InvalidOperationException or Win32Exception or IO
 void CheckTools()
 {
     const string links = """
-        cc=$(command -v clang || command -v gcc) && command -v objcopy && command -v nm &&
+        cc=$(command -v clang || command -v gcc) && command -v objcopy && command -v objdump && command -v nm &&
         printf '#include <stdio.h>\nint main(void) { return 0; }\n' | "$cc" -x c - -o /dev/null -lm
         """;
     if (wanted.Any(target => target is "aot" or "deb"))
@@ -144,7 +145,8 @@ static void RejectSelfTailCalls(string executable)
     var found = new List<string>();
     foreach (var (method, next) in symbols.Zip(symbols.Skip(1)))
     {
-        if (HasSelfTailCall(code.AsSpan(method.Address - symbols[0].Address, next.Address - method.Address)))
+        var body = code.AsSpan(method.Address - symbols[0].Address, next.Address - method.Address);
+        if (MayHaveSelfTailCall(body) && JumpsToStart(executable, method.Address, next.Address))
         {
             found.Add(method.Name);
         }
@@ -158,8 +160,13 @@ static void RejectSelfTailCalls(string executable)
     }
 }
 
-// Whether x64 code pops the register that its first instruction pushed, and then jumps to that instruction.
-static bool HasSelfTailCall(ReadOnlySpan<byte> method)
+// Disassembles a method, because the bytes of a jump can also occur by chance in the operand of another instruction.
+static bool JumpsToStart(string executable, int start, int end) => Regex.IsMatch(
+    Run("objdump", "--disassemble", $"--start-address={start}", $"--stop-address={end}", executable),
+    $@"\bjmpq?\s+(0x)?{start:x}\b");
+
+// Whether x64 code seems to pop the register that its first instruction pushed, and then jump to that instruction.
+static bool MayHaveSelfTailCall(ReadOnlySpan<byte> method)
 {
     const byte extendedRegister = 0x41, push = 0x50, pop = 0x58, shortJump = 0xEB, nearJump = 0xE9;
     const int shortJumpBytes = 2, nearJumpBytes = 5;
