@@ -2,20 +2,24 @@ using System.IO.Compression;
 
 namespace Quorate.Checks;
 
-/// <summary>The release that <see cref="Upgrade"/> starts from. It is built from the git history, once.</summary>
-internal static class PreviousRelease
+/// <summary>A release that <see cref="Upgrade"/> starts from. It is built from the git history, once.</summary>
+internal sealed class PreviousRelease(string commit)
 {
-    // The latest release with a lower feature level than this build's, so that the check also raises the level.
-    private const string Commit = "03e9629b6a0482d837b8dcd15ded6159c987320a";
-    private static readonly string Folder = Path.Combine(Checkout.Root, "artifacts", "releases", Commit[..8]);
+    /// <summary>The latest build with a lower feature level than this one's.</summary>
+    public static PreviousRelease LowerLevel { get; } = new("03e9629b6a0482d837b8dcd15ded6159c987320a");
 
-    public static Build Build { get; } = new(["dotnet", Path.Combine(Folder, "quorate.dll"), "serve"]);
+    /// <summary>Version 0.1.0.</summary>
+    public static PreviousRelease Latest { get; } = new("d760a76c2226d3126ec30a4adec48c4f59831764");
 
-    public static Task<string?> FindSkipReasonAsync() => Prerequisites.CommandAsync(
-        ["git", "-C", Checkout.Root, "cat-file", "-e", Commit],
-        $"needs git and a clone that has commit {Commit[..8]}, or --old PATH.");
+    public Build Build => new(["dotnet", Path.Combine(Folder, "quorate.dll"), "serve"]);
 
-    public static async Task BuildAsync()
+    private string Folder => Path.Combine(Checkout.Root, "artifacts", "releases", commit[..8]);
+
+    public Task<string?> FindSkipReasonAsync() => Prerequisites.CommandAsync(
+        ["git", "-C", Checkout.Root, "cat-file", "-e", commit],
+        $"needs git and a clone that has commit {commit[..8]}, or --old PATH.");
+
+    public async Task BuildAsync()
     {
         if (Directory.Exists(Folder))
         {
@@ -24,11 +28,11 @@ internal static class PreviousRelease
 
         var work = Checkout.NewFolder("releases");
         var (archive, output) = (Path.Combine(work, "sources.zip"), Path.Combine(work, "output"));
-        await Checkout.RunAsync("git", "archive", "-0", "-o", archive, Commit);
+        await Checkout.RunAsync("git", "archive", "-0", "-o", archive, commit);
         await ZipFile.ExtractToDirectoryAsync(archive, work);
         await Checkout.BuildAsync(
             Path.Combine(work, "src", "Quorate.Cli"), "-o", output, "-m:1", "-p:RunAnalyzers=false",
-            "-p:NuGetAudit=false", "-p:TreatWarningsAsErrors=false", $"-p:SourceRevisionId={Commit}");
+            "-p:NuGetAudit=false", "-p:TreatWarningsAsErrors=false", $"-p:SourceRevisionId={commit}");
         Directory.Move(output, Folder);
         Directory.Delete(work, recursive: true);
     }

@@ -16,6 +16,9 @@ internal sealed class Upgrade(CheckContext context) : ICheck
 {
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
     private readonly Build? _old = context.Text("--old", "") is { Length: > 0 } path ? Build.At(path) : null;
+    private readonly PreviousRelease _previous =
+        context.Switch("--from-latest") ? PreviousRelease.Latest : PreviousRelease.LowerLevel;
+
     private readonly Cluster _cluster = context.NewCluster(nodes: 3);
     private readonly ConcurrentDictionary<string, string> _expected = [];
     private readonly ConcurrentDictionary<long, bool> _leased = [];
@@ -38,7 +41,7 @@ internal sealed class Upgrade(CheckContext context) : ICheck
     private ClusterLoad[] Loads => field ??= [Puts, Transactions, Leases, new Registers(_cluster)];
 
     public async Task<string?> FindSkipReasonAsync() =>
-        await Prerequisites.UnixAsync() ?? (_old is null ? await PreviousRelease.FindSkipReasonAsync() : null);
+        await Prerequisites.UnixAsync() ?? (_old is null ? await _previous.FindSkipReasonAsync() : null);
 
     public async Task<bool> RunAsync()
     {
@@ -75,7 +78,7 @@ internal sealed class Upgrade(CheckContext context) : ICheck
     private void Start(ClusterNode node, Release release)
     {
         string[] hold = release == Release.Held ? ["--max-feature-level", $"{_oldLevel}"] : [];
-        node.Build = release == Release.Old ? _old ?? PreviousRelease.Build : context.Build;
+        node.Build = release == Release.Old ? _old ?? _previous.Build : context.Build;
         _cluster.Flags = ["--snapshot-count", "1000", .. context.StableLeaderFlags, .. hold];
         _cluster.Start(node);
     }
@@ -120,7 +123,7 @@ internal sealed class Upgrade(CheckContext context) : ICheck
     {
         if (_old is null)
         {
-            await PreviousRelease.BuildAsync();
+            await _previous.BuildAsync();
         }
 
         foreach (var node in _cluster.Nodes)
