@@ -71,8 +71,8 @@ internal sealed class Scale(CheckContext context) : ICheck
             + $"{Environment.ProcessorCount} processors. Keys have 16 bytes and values {ScaleRun.ValueBytes}. Each "
             + "figure is given for the smaller store, for the larger one, and as their ratio. Memory is the peak "
             + "anonymous memory of an offline command, or else of the largest member. The p99 is that of "
-            + $"{StepMeter.Rate} puts and {StepMeter.Rate} linearizable gets per second, during the operation and for "
-            + $"at least {StepMeter.WindowMin.TotalSeconds:F0} s. The delete's times are medians of five.");
+            + $"{StepMeter.Rate} puts and {StepMeter.Rate} linearizable gets per second, during the operation. `ls` "
+            + $"and the revert run {ScaleRun.ShortRepeats} times in a row. The delete's times are medians of five.");
         report.Line();
         report.Line("| operation | s | s | × | MiB | MiB | × | put p99, ms | ms | × | get p99, ms | ms | × |");
         report.Line("|---|" + string.Concat(Enumerable.Repeat("--:|", 12)));

@@ -15,6 +15,9 @@ internal sealed class ScaleRun(CheckContext context, int keys)
     /// <summary>A tenth of this is more than one revert may write.</summary>
     public const int KeysMin = 300_000;
 
+    /// <summary>How often a short command runs, so that enough requests overlap it for a p99.</summary>
+    public const int ShortRepeats = 30;
+
     private const int Folders = 100, BusyKeys = 10_000;
 
     // A prime stride visits every key once. At the default sizes, that loads them in seven ascending passes, so the
@@ -117,10 +120,9 @@ internal sealed class ScaleRun(CheckContext context, int keys)
 
     private async Task ReadAsync()
     {
-        var dump = Path.Combine(_folder, "dump.jsonl");
-        await MeasureCommandAsync("export", "export", dump, Endpoint);
-        File.Delete(dump);
-        await MeasureCommandAsync("ls", "ls", Endpoint);
+        // The dump stays, because deleting it would stall the members' disk during the next operation.
+        await MeasureCommandAsync("export", "export", Path.Combine(_folder, "dump.jsonl"), Endpoint);
+        await MeasureShortAsync("ls", () => RunCheckedAsync(["ls", Endpoint]));
     }
 
     private async Task DeleteAsync()
@@ -138,12 +140,12 @@ internal sealed class ScaleRun(CheckContext context, int keys)
         var deleted = KeyOf(keys - 1).ToStringUtf8();
         var history = (await RunAsync("history", deleted, "--limit=1", "--json", Endpoint)).Succeeded();
         var revision = JsonNode.Parse(history.Output)!["changes"]![0]!["revision"];
-        Add(await Meter.MeasureAsync("rejected revert", _cluster.Nodes, async () =>
+        await MeasureShortAsync("rejected revert", async () =>
         {
             var revert = await RunAsync("revert", $"--revision={revision}", "--yes", Endpoint);
             context.Require(revert.Output.Contains("in parts", StringComparison.Ordinal), $"revert: {revert.Output}");
             return revert;
-        }));
+        });
         await MeasureCommandAsync("compaction of half", "compact", "--physical", "--timeout=10m", Endpoint);
     }
 
@@ -156,6 +158,20 @@ internal sealed class ScaleRun(CheckContext context, int keys)
 
     private async Task MeasureCommandAsync(string name, params string[] arguments) =>
         Add(await Meter.MeasureAsync(name, _cluster.Nodes, () => RunCheckedAsync(arguments)));
+
+    private async Task MeasureShortAsync(string name, Func<Task<MeasuredCommand?>> command)
+    {
+        var result = await Meter.MeasureAsync(name, _cluster.Nodes, async () =>
+        {
+            for (var repeat = 1; repeat < ShortRepeats; repeat++)
+            {
+                await command();
+            }
+
+            return await command();
+        });
+        Add(result with { Seconds = result.Seconds / ShortRepeats });
+    }
 
     private async Task MeasureOfflineAsync(string name, params string[] arguments) =>
         Add(await Meter.MeasureAsync(name, _cluster.Nodes, () => RunCheckedAsync(arguments), isOffline: true));

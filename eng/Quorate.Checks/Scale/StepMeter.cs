@@ -8,7 +8,9 @@ internal sealed class StepMeter(Cluster cluster, Dataset data, int keys)
     /// <summary>Puts per second, and as many gets.</summary>
     public const int Rate = 100;
 
-    /// <summary>The load runs for at least this long, so that a short operation has enough samples for a p99.</summary>
+    /// <summary>
+    /// The load runs for at least this long, so that failed requests and elections soon after a short operation count.
+    /// </summary>
     public static readonly TimeSpan WindowMin = TimeSpan.FromSeconds(5);
 
     private static readonly TimeSpan SampleInterval = TimeSpan.FromMilliseconds(100);
@@ -56,7 +58,9 @@ internal sealed class StepMeter(Cluster cluster, Dataset data, int keys)
             Silence = command?.LongestSilence ?? TimeSpan.Zero,
         };
 
-        double P99(string kind) => SteadyLoad.Percentile(load.Samples.Where(sample => sample.Kind == kind), 0.99);
+        // Later requests are left out, because they would lower the p99 of a short operation more than a long one's.
+        double P99(string kind) => SteadyLoad.Percentile(
+            load.Samples.Where(sample => sample.Kind == kind && sample.Time.Overlaps(time)), 0.99);
     }
 
     private async Task<long> ReadTermAsync(IReadOnlyList<ClusterNode> serving) =>
