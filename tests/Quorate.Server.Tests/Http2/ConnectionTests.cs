@@ -3,6 +3,7 @@ using System.Net;
 using System.Net.Sockets;
 using System.Threading.Channels;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
 using Microsoft.Extensions.Logging.Abstractions;
 using Quorate.Server.Api.Http;
 using Quorate.Server.Services;
@@ -68,6 +69,37 @@ public sealed class ConnectionTests : IDisposable
 
         Assert.Equal((1, Http2Error.Protocol), await NextResetAsync(wire));
         Assert.Equal(3, (await wire.NextAsync(Headers)).Stream);
+    }
+
+    [Fact]
+    public async Task Cancelled_write_of_the_grpc_library_leaves_the_stream_open_for_its_status()
+    {
+        using var wire = await OpenAsync();
+        await wire.SendAsync(Get(1, "/hold"));
+        var http = await NextHeldAsync();
+        await http.Response.Body.WriteAsync(new byte[1]);
+        await wire.NextAsync(Data);
+
+        http.Features.GetRequiredFeature<IHttpResetFeature>().Reset((int)Http2Error.Cancel);
+
+        Assert.DoesNotContain(Reset, await wire.SettleAsync());
+        http.Response.AppendTrailer("grpc-status", "14");
+        _release.SetResult();
+        Assert.Equal(1, (await wire.NextAsync(Headers)).Stream);
+    }
+
+    [Fact]
+    public async Task Grpc_library_can_reset_a_completed_response_that_the_client_does_not_read()
+    {
+        using var wire = await OpenAsync(window: 0);
+        await wire.SendAsync(Get(1, "/hold"));
+        var http = await NextHeldAsync();
+        await http.Response.Body.WriteAsync(new byte[1]);
+        await http.Response.CompleteAsync();
+
+        http.Features.GetRequiredFeature<IHttpResetFeature>().Reset((int)Http2Error.Cancel);
+
+        Assert.Equal((1, Http2Error.Cancel), await NextResetAsync(wire));
     }
 
     [Fact]

@@ -20,8 +20,18 @@ internal sealed class Http2Exchange(Http2Client client, Http2Stream stream, Http
     /// <inheritdoc/>
     public void Abort() => client.Sender.Reset(stream, Http2Error.Internal);
 
-    /// <inheritdoc/>
-    public void Reset(int errorCode) => client.Sender.Reset(stream, (Http2Error)errorCode);
+    /// <summary>Resets the stream if its response is complete, as Grpc.AspNetCore does at a call's deadline.</summary>
+    /// <remarks>
+    /// That library also asks for a reset when the token of a write is cancelled. The write fails without one, and the
+    /// handler then sends its status. A client would see the reset as CANCELLED, and would not resume its watch.
+    /// </remarks>
+    public void Reset(int errorCode)
+    {
+        if (stream.Trailers is not null)
+        {
+            client.Sender.Reset(stream, (Http2Error)errorCode);
+        }
+    }
 
     private async Task RunAsync()
     {
