@@ -15,11 +15,11 @@ internal sealed class Application : IAsyncDisposable
     /// <summary>No fault lasts half as long as this, so no such lease may be lost.</summary>
     public static readonly TimeSpan LongTtl = TimeSpan.FromSeconds(30);
 
-    private const int Leases = 50;
+    private const int Leases = 50, PrefixedEvery = 3;
     private const string Job = "job";
 
     private static readonly TimeSpan ShortTtl = TimeSpan.FromSeconds(4), LockTtl = TimeSpan.FromSeconds(10);
-    private readonly string _name;
+    private readonly string _name, _prefix;
     private readonly Tenant _tenant;
     private readonly Timeline _timeline;
     private readonly Random _random;
@@ -34,11 +34,13 @@ internal sealed class Application : IAsyncDisposable
     {
         (_name, _tenant, _timeline, _random) = ($"app{number}", tenant, timeline, new Random(seed));
         _logger = timeline.NewClientLog(_name, deployment.PathOf($"{_name}.log"));
+        _prefix = number % PrefixedEvery == 0 ? $"{tenant.Name}/" : "";
         var endpoints = deployment.Endpoints;
         _random.Shuffle(endpoints);
         _client = new QuorateClient(new QuorateClientOptions
         {
             Endpoints = endpoints,
+            Prefix = _prefix,
             PreferLeader = number % 2 == 0,
             Tls = deployment.TlsOf("app"),
             LoggerFactory = new LoggerFactory([_logger]),
@@ -68,7 +70,7 @@ internal sealed class Application : IAsyncDisposable
         workloads.Repeat(_name, "configuration", 10, seeds, ReconfigureAsync);
         workloads.Repeat(_name, "health", 10, seeds, CheckHealthAsync);
 
-        var copy = new JournalCopy(_name, _client, _tenant, _timeline);
+        var copy = new JournalCopy(_name, _client, WithoutPrefix(_tenant.Journal), _timeline);
         workloads.Run($"The filtered watch of {_name}", copy.WatchAsync);
         workloads.Repeat(_name, "filtered watch", 10, seeds, copy.CompareAsync);
     }
@@ -96,17 +98,20 @@ internal sealed class Application : IAsyncDisposable
         return builder.Build();
     }
 
-    private string KeyOf(string path) => $"{_tenant.Name}/{path}";
+    private string KeyOf(string path) => WithoutPrefix($"{_tenant.Name}/{path}");
 
-    private Task<long> PutAsync(CancellationToken stop) => _tenant.AppendAsync(
-        async (key, value) => (await _client.Kv.PutAsync(key, value, options: null, stop)).Header.Revision);
+    private string WithoutPrefix(string storedKey) => storedKey[_prefix.Length..];
+
+    private Task<long> PutAsync(CancellationToken stop) => _tenant.AppendAsync(async (key, value) =>
+        (await _client.Kv.PutAsync(WithoutPrefix(key), value, options: null, stop)).Header.Revision);
 
     // The key was usually written by another client, through another member.
     private async Task GetAsync(CancellationToken stop)
     {
         await Workloads.UntilAsync(() => _tenant.LastKey is not null, stop);
         var key = _tenant.LastKey!;
-        _timeline.Require(await _client.Kv.GetStringAsync(key, stop) == Tenant.ValueOf(key), $"Stale read of {key}.");
+        var value = await _client.Kv.GetStringAsync(WithoutPrefix(key), stop);
+        _timeline.Require(value == Tenant.ValueOf(key), $"Stale read of {key}.");
     }
 
     // A put with an unknown outcome may still be applied later, so each put is conditional.
@@ -127,7 +132,7 @@ internal sealed class Application : IAsyncDisposable
 
     private async Task WatchJournalAsync(CancellationToken stop)
     {
-        var journal = KeyRange.Prefix(_tenant.Journal);
+        var journal = KeyRange.Prefix(WithoutPrefix(_tenant.Journal));
         await foreach (var response in _client.Watch.WatchAsync(journal, new() { StartRevision = 1 }, stop))
         {
             foreach (var change in response.Events)

@@ -1,3 +1,4 @@
+using System.Security.Cryptography;
 using System.Text.Json.Nodes;
 using Quorate.Client;
 
@@ -17,6 +18,7 @@ internal sealed class Deployment : IAsyncDisposable
     public static readonly TimeSpan RecoveryLimit = TimeSpan.FromSeconds(60);
 
     private const string BackupUrl = $"s3://{S3Server.Bucket}/soak";
+    private const int BackupKeyDigits = 64;
     private readonly CheckContext _context;
     private readonly Build _nodeBuild;
 
@@ -55,6 +57,10 @@ internal sealed class Deployment : IAsyncDisposable
     public string[] ConnectionFlags =>
         ["--endpoints", string.Join(',', Endpoints), "--command-timeout", "30s", .. Certificates.ClientFlags];
 
+    public string[] BackupKeyFlags => ["--backup-key-file", BackupKeyFile];
+
+    private string BackupKeyFile => PathOf("backup.key");
+
     public string HostOf(ClusterNode node) => Certificates.Hosts[node.Name];
 
     public string PathOf(string name) => Path.Combine(_context.Folder, name);
@@ -81,6 +87,7 @@ internal sealed class Deployment : IAsyncDisposable
     public async Task StartAsync(TimeSpan roundTrip, Random random)
     {
         await Network.StartAsync();
+        await File.WriteAllTextAsync(BackupKeyFile, RandomNumberGenerator.GetHexString(BackupKeyDigits));
         await Task.WhenAll(StartS3Async(), Traces.StartAsync(), IssueCertificatesAsync());
         Cluster = _context.NewCluster(NodeHosts.Length, build: _nodeBuild, certificates: Certificates);
         Configure(SoakSettings.Initial);
@@ -101,7 +108,7 @@ internal sealed class Deployment : IAsyncDisposable
         [
             "--peer-cert-allowed-cn", "quorate-node", "--quota-backend-bytes", $"{QuotaBytes}",
             "--backup-dir", BackupUrl, "--backup-interval", $"{BackupInterval.TotalSeconds}s", "--backup-keep", "3",
-            "--backup-changes-interval", "2s",
+            "--backup-changes-interval", "2s", .. BackupKeyFlags,
             "--enable-distributed-tracing", "--distributed-tracing-address", $"{TraceHost}:{Traces.Port}",
             "--distributed-tracing-sampling-rate", "100000", .. settings.Flags,
         ];

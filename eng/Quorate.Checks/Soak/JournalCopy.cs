@@ -7,12 +7,12 @@ namespace Quorate.Checks;
 /// Copies a tenth of a tenant's journal with a filtered watch that starts with the current values. Journal keys are
 /// written once, so each must arrive once.
 /// </summary>
-internal sealed class JournalCopy(string name, IQuorateClient client, Tenant tenant, Timeline timeline)
+internal sealed class JournalCopy(string name, IQuorateClient client, string journal, Timeline timeline)
 {
     private const char LastDigit = '7';
 
     private readonly ConcurrentDictionary<Bytes, long> _copy = [];
-    private readonly string _pattern = $"{tenant.Journal}*{LastDigit}";
+    private readonly string _pattern = $"{journal}*{LastDigit}";
 
     public async Task WatchAsync(CancellationToken stop)
     {

@@ -256,11 +256,13 @@ internal sealed class Soak(CheckContext context) : ICheck
 
         var restored = context.NewCluster(nodes: 1, "restored", portOffset: 120, certificates: deployment.Certificates);
         var node = restored.Nodes[0];
-        var merged = Path.Combine(context.Folder, "merged.db");
-        var merge = await deployment.RunAsync("snapshot", "merge", backups[^1], merged);
+        var merged = Path.Combine(context.Folder, "merged.db.gpg");
+        var merge = await deployment.RunAsync(["snapshot", "merge", backups[^1], merged, .. deployment.BackupKeyFlags]);
         await deployment.RunAsync(
+        [
             "snapshot", "restore", merged, "--name", node.Name, "--data-dir", node.Data,
-            "--initial-cluster", $"{node.Name}={node.PeerUrl}");
+            "--initial-cluster", $"{node.Name}={node.PeerUrl}", .. deployment.BackupKeyFlags,
+        ]);
         await restored.StartAllAsync();
 
         var revision = long.Parse(merge.Split(" at revision ")[1].Split(';')[0]);
