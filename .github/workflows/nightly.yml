@@ -14,5 +14,5 @@ jobs:
     uses: ./.github/workflows/stages.yml
     with:
       stages: >-
-        ["archives", "laptop", "wine", "seeds", "mutants", "fuzz", "timing", "prefix", "long-faults", "frequent-gc",
-        "clients", "bench", "instructions"]
+        ["archives", "laptop", "wine", "seeds", "mutants", "fuzz", "timing", "prefix", "full-dashboard", "long-faults",
+        "frequent-gc", "clients", "bench", "instructions"]

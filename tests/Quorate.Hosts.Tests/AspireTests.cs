@@ -43,7 +43,7 @@ public sealed class AspireTests(ITestOutputHelper output) : IDisposable
     }
 
     [FactNeeding(Needs.Linux)]
-    [Trait("Tier", "System")]
+    [Trait("Tier", "Nightly")]
     public async Task Orleans_example_keeps_its_data_and_does_not_wait_for_the_silo_of_the_previous_run()
     {
         await RunOrleansAsync(followsKill: false, async (silo, _) =>

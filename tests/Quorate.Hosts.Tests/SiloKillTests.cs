@@ -34,6 +34,7 @@ public sealed class SiloKillTests(ITestOutputHelper output) : IDisposable
     }
 
     [Fact]
+    [Trait("Tier", "Nightly")]
     public async Task Silos_with_embedded_nodes_survive_the_kill_of_the_leader_and_a_full_restart()
     {
         var addresses = _ports.Select(_ => Ports.TakeAddress()).ToArray();

@@ -16,7 +16,7 @@ public sealed class AbstractModelTests
     }
 
     [Fact]
-    [Trait("Tier", "Simulator")]
+    [Trait("Tier", "Nightly")]
     public void Bounded_search_of_the_full_model_finds_no_safety_violation()
     {
         var explored = AbstractExplorer.Explore(AbstractBounds.Full, TimeSpan.MaxValue, StatesSearched);
@@ -25,7 +25,7 @@ public sealed class AbstractModelTests
     }
 
     [Fact]
-    [Trait("Tier", "Simulator")]
+    [Trait("Tier", "Nightly")]
     public void Bounded_search_of_joint_consensus_changes_finds_no_safety_violation()
     {
         var explored = AbstractExplorer.Explore(AbstractBounds.Changing, TimeSpan.MaxValue, StatesSearched);
@@ -34,7 +34,7 @@ public sealed class AbstractModelTests
     }
 
     [Fact]
-    [Trait("Tier", "Simulator")]
+    [Trait("Tier", "Nightly")]
     public void Search_finds_a_safety_violation_if_a_membership_change_skips_joint_consensus()
     {
         var bounds = AbstractBounds.Changing with { EntriesMax = 2, Change = AbstractChange.AtOnce };

@@ -9,6 +9,7 @@ export default defineConfig({
   timeout: 180_000,
   expect: { timeout: 45_000 },
   forbidOnly: true,
+  grepInvert: process.env.SKIP_SLOW ? /@slow/ : [],
   reporter: [['list'], ...(process.env.JUNIT_FILE ? [['junit', { outputFile: process.env.JUNIT_FILE }]] : [])],
   use: { launchOptions, viewport: { width: 1280, height: 800 }, screenshot: 'only-on-failure' },
 });

@@ -15,7 +15,7 @@ public sealed class RewindTests
 
     [Theory]
     [MemberData(nameof(MoreSeeds))]
-    [Trait("Tier", "Simulator")]
+    [Trait("Tier", "Nightly")]
     public void Random_moves_replay_with_more_seeds(int seed) =>
         Random_moves_keep_the_frames_before_them_and_replay_to_the_same_states(seed);
 

@@ -65,7 +65,7 @@ public sealed class ScenarioTests
     public void Random_commands_run_or_are_rejected_without_any_other_exception() => RunRandomCommands(rounds: 3);
 
     [Fact]
-    [Trait("Tier", "Simulator")]
+    [Trait("Tier", "Nightly")]
     public void More_random_commands_run_or_are_rejected() => RunRandomCommands(rounds: 20);
 
     private static void RunRandomCommands(int rounds)

@@ -193,7 +193,7 @@ public sealed class HostileInputTests(GrpcNode node) : IClassFixture<GrpcNode>
 
     [Theory]
     [MemberData(nameof(Reads))]
-    [Trait("Tier", "System")]
+    [Trait("Tier", "Nightly")]
     public async Task Reads_waiting_for_a_slow_disk_get_backpressure_if_their_client_stalls(string way)
     {
         var disk = new SlowDisk();

@@ -44,12 +44,9 @@ public sealed class NonInterferenceTests : IAsyncLifetime
     [Fact]
     public Task Responses_do_not_depend_on_the_state_of_other_users() => RunAsync(seed: 1, rounds: 8);
 
-    [Fact]
-    [Trait("Tier", "System")]
-    public Task Responses_reveal_nothing_about_other_users_in_a_long_run() => RunAsync(seed: 2, rounds: 40);
-
     [Theory]
     [Trait("Tier", "Nightly")]
+    [InlineData(2)]
     [InlineData(3)]
     [InlineData(4)]
     public Task Responses_reveal_nothing_about_other_users_with_more_seeds(int seed) => RunAsync(seed, rounds: 40);

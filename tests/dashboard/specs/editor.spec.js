@@ -57,7 +57,7 @@ async function exportFile(page, format) {
   return readFile(await download.path(), 'utf8');
 }
 
-test('by keyboard, a limited user edits three settings, promotes two, meets a conflict and undoes', async ({
+test('by keyboard, a limited user edits three settings, promotes two, meets a conflict and undoes @slow', async ({
   page, cluster, store,
 }) => {
   const { keyboard } = page;
@@ -403,7 +403,7 @@ test('a review shows what is easy to miss, and what an import leaves behind', as
   }, cases)).toEqual(cases.map((one) => one[2]?.replace('the ', '') ?? null));
 });
 
-test('a folder of 100,000 keys is paged, filtered and edited without loading it', async ({ page }) => {
+test('a folder of 100,000 keys is paged, filtered and edited without loading it @slow', async ({ page }) => {
   const cluster = await Cluster.start({ names: ['n1'] });
   try {
     const store = storeOf(cluster);

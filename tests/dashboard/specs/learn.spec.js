@@ -116,7 +116,9 @@ test('every lesson can be completed by keyboard', async ({ page, learn }) => {
   expect(lessons.length).toBeGreaterThanOrEqual(10);
 });
 
-test('a wrong prediction is corrected, and the reader can leave the lesson and return', async ({ page, learn }) => {
+test('a wrong prediction is corrected, and the reader can leave the lesson and return @slow', async ({
+  page, learn,
+}) => {
   await page.goto(`${learn.url}#commit`);
   await button(page, '4×').click();
   await button(page, 'Yes, as soon as a majority has received it').click();
@@ -133,7 +135,7 @@ test('a wrong prediction is corrected, and the reader can leave the lesson and r
   await expect(row(page, 'n1')).toContainText('Leader');
 });
 
-test('acting after a rewind continues from there, and the run can be shared', async ({ page, learn }, info) => {
+test('acting after a rewind continues from there, and the run can be shared @slow', async ({ page, learn }, info) => {
   await page.goto(`${learn.url}#three-nodes`);
   await act(page, 'n1', 'Time out');
   await button(page, 'PreVote n1→n2').waitFor();
@@ -183,7 +185,7 @@ test('acting after a rewind continues from there, and the run can be shared', as
   await expect(button(page, 'Crash')).toHaveCount(0);
 });
 
-test('figure 8 of the Raft paper can be played in the sandbox on a small laptop', async ({ page, learn }) => {
+test('figure 8 of the Raft paper can be played in the sandbox on a small laptop @slow', async ({ page, learn }) => {
   test.slow();
   await page.setViewportSize({ width: 1366, height: 660 });
   await page.goto(`${learn.url}#five-nodes`);

@@ -106,7 +106,7 @@ test('a stalled member is named with its cause, and does not count as up', async
   await expectAccessible(page);
 });
 
-test('the page follows failures, and points to another member when its node dies', async ({ page, cluster }) => {
+test('the page follows failures, and points to another member when its node dies @slow', async ({ page, cluster }) => {
   const [n1, n2, n3] = cluster.nodes;
   await open(page, n1);
   await expect(verdict(page)).toHaveText('Healthy: tolerates 1 failure');

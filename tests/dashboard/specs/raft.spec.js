@@ -84,7 +84,7 @@ test('killing the leader moves leadership, also on its own page, and it restarts
   await until('the key', async () => (await fetch(`${dev.nodeUrl(first)}/key/after-kill`)).ok);
 });
 
-test('a paused or isolated leader is replaced, and then follows', async ({ page, dev, view }) => {
+test('a paused or isolated leader is replaced, and then follows @slow', async ({ page, dev, view }) => {
   for (const [fault, shown, repair] of [['Pause', 'Paused', 'Resume'], ['Isolate', 'Isolated', 'Reconnect']]) {
     const first = await view.leader();
     await view.node(first).press('Enter');
@@ -106,7 +106,7 @@ test('a paused or isolated leader is replaced, and then follows', async ({ page,
   }
 });
 
-test('after two kills, a node is brought back without scrolling', async ({ page, view }) => {
+test('after two kills, a node is brought back without scrolling @slow', async ({ page, view }) => {
   await view.act('Kill', 'n2');
   await view.act('Kill', 'n3');
   await expect(view.verdict).toContainText('click a node and bring it back');
@@ -147,7 +147,7 @@ test('a role has the same color in every view', async ({ page, view }) => {
   await expect.poll(async () => (await seatColors()).sort()).toEqual([leader, follower, follower].sort());
 });
 
-test('the view loads and recovers the cluster while no node responds', async ({ page, dev, view }) => {
+test('the view loads and recovers the cluster while no node responds @slow', async ({ page, dev, view }) => {
   for (const name of names) await view.act('Pause', name);
   await expect(view.verdict).toContainText('0 of 3 voters');
 
