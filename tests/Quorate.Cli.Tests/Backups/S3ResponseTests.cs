@@ -25,6 +25,7 @@ public sealed class S3ResponseTests : IAsyncLifetime
 
     [Theory]
     [MemberData(nameof(BadResponses.Kinds), MemberType = typeof(BadResponses))]
+    [Trait("Tier", "System")]
     public void Bad_response_to_any_request_is_reported_in_one_line_and_deletes_no_backup(string kind)
     {
         foreach (var step in (string[])["list", "uploads", "abort", "start", "part", "complete", "read", "delete"])

@@ -28,6 +28,7 @@ public sealed class RoundTripTests(RealNode node) : InputFixture(node)
     [Theory]
     [InlineData("nested")]
     [InlineData("yaml")]
+    [Trait("Tier", "System")]
     public async Task Document_returns_exactly_with_like_and_otherwise_the_same_or_with_a_warning(string format)
     {
         var (imported, silent) = (0, 0);

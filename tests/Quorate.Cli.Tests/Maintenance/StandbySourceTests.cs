@@ -7,6 +7,7 @@ using Quorate.Server;
 namespace Quorate.Cli.Tests.Maintenance;
 
 /// <summary>A standby follows every change of its source, but no source that was wiped or restored.</summary>
+[Trait("Tier", "System")]
 public sealed class StandbySourceTests : StandbyFixture
 {
     private const string Halted = "the standby keeps its keys", Backup = "backup.db", Peer = "http://127.0.0.1:1";

@@ -11,6 +11,7 @@ using Shared;
 namespace Quorate.Server.Tests.Errors;
 
 /// <summary>Follows each error through gRPC, HTTP, the client and <c>--json</c>.</summary>
+[Trait("Tier", "System")]
 public sealed class ErrorAgreementTests
 {
     private static readonly TimeSpan Hang = TimeSpan.FromMinutes(2);
