@@ -123,6 +123,7 @@ public sealed class LeaderPriorityTests : IDisposable, IProposalWaiter
     [InlineData(1, "crashes as leader")]
     [InlineData(2, "stalls as leader")]
     [InlineData(3, "crashes in the transfer")]
+    [Trait("Tier", "Simulator")]
     public void Member_that_keeps_failing_is_tried_ever_more_rarely(ulong seed, string fault)
     {
         Start(seed);

@@ -159,6 +159,7 @@ public sealed class S3CredentialTests : IAsyncLifetime
 
     [Theory]
     [MemberData(nameof(BadResponses.Kinds), MemberType = typeof(BadResponses))]
+    [Trait("Tier", "System")]
     public void Bad_response_is_reported_in_one_line_without_secrets(string kind)
     {
         _intercept = (http, serve) => BadResponses.SendAsync(kind, http, serve);

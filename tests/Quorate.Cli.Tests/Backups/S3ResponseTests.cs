@@ -183,6 +183,7 @@ public sealed class S3ResponseTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Tier", "System")]
     public void Parts_of_a_large_backup_have_equal_sizes_and_any_etag()
     {
         const long expectedBytes = 80L << 30;

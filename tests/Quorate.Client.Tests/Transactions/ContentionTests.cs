@@ -13,6 +13,7 @@ public sealed class ContentionTests(ContentionTests.ThreeNodes nodes) : IClassFi
     [Theory]
     [InlineData("adjusted", 20)]
     [InlineData("read-and-put", 2)]
+    [Trait("Tier", "System")]
     public async Task Counter_incremented_by_32_concurrent_clients_loses_no_update(string key, int times)
     {
         await Task.WhenAll(Enumerable.Range(0, 32).Select(async i =>

@@ -103,6 +103,7 @@ public sealed class RegistrationTests(OneNode node) : IClassFixture<OneNode>
     }
 
     [Fact]
+    [Trait("Tier", "System")]
     public async Task A_lost_quorum_that_fails_a_health_check_and_outlasts_the_lease_never_deletes_the_key()
     {
         using var fatalErrors = new FatalErrorCheck();

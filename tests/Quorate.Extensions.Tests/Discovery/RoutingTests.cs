@@ -461,6 +461,7 @@ public sealed class RoutingTests(OneNode node) : IClassFixture<OneNode>, IAsyncL
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
+    [Trait("Tier", "System")]
     public async Task Requests_run_once_on_their_own_service_while_instances_crash_leave_and_swap_addresses(int seed)
     {
         var random = new Random(seed);

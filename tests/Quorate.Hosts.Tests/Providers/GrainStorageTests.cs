@@ -10,6 +10,7 @@ public sealed class GrainStorageTests(ProviderFixture node) : IClassFixture<Prov
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
+    [Trait("Tier", "System")]
     public async Task Grain_activation_never_overwrites_state_it_has_not_seen_even_if_writes_are_delayed(int seed)
     {
         var (random, network) = (new Random(seed), new DelayedWrites(node.Kv));

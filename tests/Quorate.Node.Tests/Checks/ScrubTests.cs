@@ -83,6 +83,7 @@ public sealed class ScrubTests : IDisposable
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
+    [Trait("Tier", "Simulator")]
     public void Scrub_runs_once_a_day_by_default(bool restarts)
     {
         _cluster.Until(() => CompletedAt > 0);

@@ -159,6 +159,7 @@ public sealed class JoiningTests
     }
 
     [Fact]
+    [Trait("Tier", "Simulator")]
     public void New_member_that_stops_at_any_step_of_joining_completes_the_join_after_a_restart()
     {
         var steps = 0;

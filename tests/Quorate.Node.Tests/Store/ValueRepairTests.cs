@@ -224,6 +224,7 @@ public sealed class ValueRepairTests
     }
 
     [Fact]
+    [Trait("Tier", "Simulator")]
     public void A_repaired_value_is_saved_promptly_even_after_repeated_write_failures()
     {
         using var cluster = Filled(3);

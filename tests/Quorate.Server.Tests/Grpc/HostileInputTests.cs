@@ -164,6 +164,7 @@ public sealed class HostileInputTests(GrpcNode node) : IClassFixture<GrpcNode>
     }
 
     [Fact]
+    [Trait("Tier", "System")]
     public async Task Range_requests_wait_while_their_client_is_not_reading_and_complete_when_it_resumes()
     {
         using var wire = await AskWithoutReadingAsync(Range, new RangeRequest { Key = Bytes("unread") });
@@ -251,6 +252,7 @@ public sealed class HostileInputTests(GrpcNode node) : IClassFixture<GrpcNode>
     }
 
     [Fact]
+    [Trait("Tier", "System")]
     public async Task Unfinished_requests_over_the_buffer_limit_are_reset_while_a_small_request_succeeds()
     {
         var piece = new byte[16 << 10];

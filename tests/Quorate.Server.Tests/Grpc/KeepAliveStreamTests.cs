@@ -11,6 +11,7 @@ public sealed class KeepAliveStreamTests(GrpcNode node) : IClassFixture<GrpcNode
     private const string KeepAlive = "/etcdserverpb.Lease/LeaseKeepAlive";
 
     [Fact]
+    [Trait("Tier", "System")]
     public async Task Renewals_on_one_stream_are_batched_into_log_entries_and_get_responses_in_order()
     {
         // Together, these requests are far larger than the flow-control window of a stream.

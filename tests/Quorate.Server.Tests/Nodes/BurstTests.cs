@@ -85,6 +85,7 @@ public sealed class BurstTests
     }
 
     [Fact]
+    [Trait("Tier", "System")]
     public async Task Stalled_backups_that_hold_too_much_are_aborted_and_no_put_fails()
     {
         var grpc = await StartAsync(static node => node.MemoryLimitBytes = 32 * MiB);

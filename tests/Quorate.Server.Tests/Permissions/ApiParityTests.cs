@@ -73,6 +73,7 @@ public sealed class ApiParityTests(SecuredNode node) : IClassFixture<SecuredNode
     private ServiceLayer Services => node.Node.Server.Services;
 
     [Fact]
+    [Trait("Tier", "System")]
     public async Task Both_apis_apply_the_same_access_rules_rate_limits_and_audit_records()
     {
         await using var tables = await ApiUnderTest.StartAsync();
