@@ -107,16 +107,18 @@ internal sealed class Soak(CheckContext context) : ICheck
             await Task.WhenAll(applications.Select(application => application.DisposeAsync().AsTask()));
         }
 
+        // A violation ends the rounds early, which may leave too few samples to show a trend.
+        var ranToEnd = _timeline.Violations.IsEmpty;
         var (isLinearizable, history) = await registers.VerifyAsync();
         _timeline.Require(isLinearizable, history);
         Summarize($"Registers: {history}.");
         monitor.VerifyMemoryLimit();
-        if (!context.IsShort)
+        if (ranToEnd && !context.IsShort)
         {
             monitor.VerifyLevels();
         }
 
-        if (_minutes >= GrowthMinutesMin)
+        if (ranToEnd && _minutes >= GrowthMinutesMin)
         {
             Summarize(monitor.VerifyGrowth());
             _timeline.Require(
