@@ -46,7 +46,7 @@ internal sealed class AllChecks(CheckContext context) : ICheck
         "ordinary" when !context.IsShort => [[], ["--seed", $"{Day}", "--seeds", "10"]],
         "rot" => [["--lone"], ["--cluster"]],
         "full-disk" => [[], ["--leader"]],
-        "standby" when Needs.FindEtcdProgram("etcd") is { } etcd => [[], ["--etcd", etcd]],
+        "standby" when !context.IsShort && Needs.FindEtcdProgram("etcd") is { } etcd => [[], ["--etcd", etcd]],
         "soak" when _omitsSoak => [],
         "soak" when !context.IsShort =>
             [["--seed", $"{Day}"], ["--seed", $"{2 * Day}", "--nodes", "5", "--round-trip-ms", "160"]],

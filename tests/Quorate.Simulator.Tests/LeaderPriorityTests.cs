@@ -17,7 +17,7 @@ public sealed class LeaderPriorityTests : IDisposable, IProposalWaiter
 
     [Theory]
     [MemberData(nameof(MoreSeeds))]
-    [Trait("Tier", "Simulator")]
+    [Trait("Tier", "Nightly")]
     public void Theory_holds_with_more_seeds(string theory, ulong seed) => SeededTheories.Run(this, theory, seed);
 
     private SimNode Best => _cluster.Nodes[0];

@@ -18,7 +18,7 @@ public sealed class PartialFailureTests : IDisposable
 
     [Theory]
     [MemberData(nameof(MoreSeeds))]
-    [Trait("Tier", "Simulator")]
+    [Trait("Tier", "Nightly")]
     public void Theory_holds_with_more_seeds(string theory, ulong seed) => SeededTheories.Run(this, theory, seed);
 
     private int Leader => _all.Where(at => _cluster[at].Raft.Role == RaftRole.Leader)

@@ -5,6 +5,7 @@ namespace Quorate.Simulator.Tests;
 public sealed class SeedTests
 {
     [Fact]
+    [Trait("Tier", "Nightly")]
     public void Forty_seeds_with_membership_changes_pass()
     {
         using var output = new StringWriter();

@@ -58,6 +58,7 @@ public sealed class S3DrillTests(ITestOutputHelper output) : IAsyncLifetime
     }
 
     [FactNeeding(Needs.Linux, S3Server.Program, "bash", "gzip")]
+    [Trait("Tier", "Nightly")]
     public async Task Cluster_that_lost_all_disks_is_restored_from_S3_with_an_equal_hash()
     {
         await _s3.StartAsync();

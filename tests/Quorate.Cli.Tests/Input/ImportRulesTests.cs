@@ -117,7 +117,7 @@ public sealed class ImportRulesTests(RealNode node) : InputFixture(node)
     [InlineData("a.yaml", ": ")]
     [InlineData("a.env", "=")]
     [InlineData("a.properties", "=")]
-    [Trait("Tier", "System")]
+    [Trait("Tier", "Nightly")]
     public async Task Settings_file_as_large_as_the_heap_is_streamed(string name, string separator)
     {
         var path = Path.Join(Home, name);

@@ -40,6 +40,7 @@ public sealed class AlertProcessTests : IDisposable
     }
 
     [FactNeeding(Needs.Unix, "prometheus")]
+    [Trait("Tier", "Nightly")]
     public async Task Healthy_cluster_under_load_raises_no_alert()
     {
         await using var cluster = new TestKit.Cluster(_folder, Ports.TakeRow(30), nodes: 3, Build.UnderTest);
@@ -96,6 +97,7 @@ public sealed class AlertProcessTests : IDisposable
     }
 
     [FactNeeding(Needs.Namespaces, "prometheus")]
+    [Trait("Tier", "Nightly")]
     public async Task Quota_memory_and_disk_alerts_fire_before_puts_are_rejected()
     {
         string[] at = [Ports.TakeAddress(), Ports.TakeAddress(), Ports.TakeAddress()];

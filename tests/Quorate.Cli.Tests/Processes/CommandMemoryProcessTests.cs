@@ -41,6 +41,7 @@ public sealed class CommandMemoryProcessTests : StandbyFixture
     }
 
     [Fact]
+    [Trait("Tier", "Nightly")]
     public async Task Standby_resumes_after_more_changes_than_its_heap_holds()
     {
         // Comparing these keys takes many pages, during which the changes are read ahead.

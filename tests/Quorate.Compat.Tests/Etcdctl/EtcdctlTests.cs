@@ -7,6 +7,7 @@ namespace Quorate.Compat.Tests.Etcdctl;
 public sealed class EtcdctlLoneTests(LoneMembers pair) : EtcdctlTests(pair), IClassFixture<LoneMembers>;
 
 /// <summary>Compares etcdctl's output for clusters of three members.</summary>
+[Trait("Tier", "Nightly")]
 public sealed class EtcdctlThreeTests(ThreeMembers pair) : EtcdctlTests(pair), IClassFixture<ThreeMembers>;
 
 /// <summary>Runs every command in every output format against both clusters, in the same order.</summary>

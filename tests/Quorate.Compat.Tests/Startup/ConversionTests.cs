@@ -35,6 +35,7 @@ public sealed class ConversionTests
     [InlineData("")]
     [InlineData("--initial-cluster n$i=http://127.0.0.$i:2380 --snapshot-count 2")]
     [InlineData("--initial-cluster-token t$i --initial-advertise-peer-urls http://127.0.0.$i:1")]
+    [Trait("Tier", "Nightly")]
     public async Task Printed_commands_keep_the_members_together(string later)
     {
         var output = await Sandbox.RunAsync($$"""

@@ -24,6 +24,7 @@ public sealed class SetupTests
     ];
 
     [FactNeeding(Needs.Etcd, Needs.Namespaces)]
+    [Trait("Tier", "Nightly")]
     public async Task Random_setups_start_both_servers_with_the_same_name_and_directory()
     {
         var seeds = Seeds.Wanted() is var wanted && wanted != Seeds.Usual ? wanted : new Seeds(1, 12);

@@ -15,6 +15,7 @@ public sealed class RollingDeploymentTests(ThreeNodes nodes) : IClassFixture<Thr
     private readonly ConcurrentQueue<Exception> _failures = [];
 
     [Fact]
+    [Trait("Tier", "Nightly")]
     public async Task No_get_fails_while_instances_are_replaced_one_is_killed_and_the_quorum_is_lost()
     {
         await Task.WhenAll(StartInstanceAsync(), StartInstanceAsync(), StartInstanceAsync());

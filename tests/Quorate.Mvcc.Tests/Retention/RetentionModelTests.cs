@@ -31,7 +31,7 @@ public sealed class RetentionModelTests : IDisposable
 
     [Theory]
     [MemberData(nameof(MoreSeeds))]
-    [Trait("Tier", "Simulator")]
+    [Trait("Tier", "Nightly")]
     public void Retained_history_matches_the_model_with_more_seeds(int seed) =>
         Retained_history_matches_the_model(seed);
 
