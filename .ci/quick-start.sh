@@ -146,10 +146,9 @@ put_until_done() {
   done
 }
 
-# Prints the leader's port. The wait includes the startup of the nodes, which is slow with a JIT on a busy machine.
+# Prints the leader's port, waiting up to 20 s for an election.
 leader_port() {
-  local limit=90 port
-  local deadline=$((SECONDS + limit))
+  local deadline=$((SECONDS + 20)) port
   while [ "$SECONDS" -lt "$deadline" ]; do
     for port in "${ports[@]}"; do
       if [ "$(curl -s --max-time 2 "http://127.0.0.1:$port/status" | field role)" = leader ]; then
@@ -159,7 +158,7 @@ leader_port() {
     done
     sleep 0.2
   done
-  fail "no leader within $limit s"
+  fail "no leader within 20 s"
 }
 
 # A node may still be starting when the other two have a leader.
