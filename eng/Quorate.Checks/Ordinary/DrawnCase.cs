@@ -24,7 +24,13 @@ internal sealed record DrawnCase
     // This bounds the time of a run.
     private const int BurstPutsMax = 4000;
 
-    public DrawnCase(int seed)
+    // The short form's bounds. Its burst still fills several WAL files.
+    private const int ShortBurstMiB = 128, ShortRequestIds = 5000;
+
+    // A bulk loader with a pool of workers.
+    private const int WideWriters = 256, WideValueBytes = 64_000;
+
+    public DrawnCase(int seed, bool isShort)
     {
         // Random gives similar sequences for consecutive seeds, so hash the seed first.
         var random = new Random(BitConverter.ToInt32(SHA256.HashData(BitConverter.GetBytes(seed))));
@@ -37,10 +43,24 @@ internal sealed record DrawnCase
         RequestIds = Pick(0, 0, 0, 20_000, 20_000, 200_000);
         var burstMiB = Pick(128, 256, 512);
         BurstValueBytes = Pick(20_000, 100_000, 500_000, 600_000, 1_400_000);
-        BurstMiB = (int)Math.Min(burstMiB, ((long)BurstPutsMax * BurstValueBytes) >> 20);
         BurstWriters = Math.Min(Pick(4, 16, 48), BurstBytesInFlightMax / BurstValueBytes);
         Backup = Pick(Enum.GetValues<BackupPace>());
         RestartsFollower = Pick(false, false, true);
+        Reloads = Pick(0, 0, 3);
+        SharesConnection = Pick(false, false, false, true);
+        if (SharesConnection)
+        {
+            BurstWriters = WideWriters;
+            BurstValueBytes = WideValueBytes;
+        }
+
+        if (isShort)
+        {
+            burstMiB = ShortBurstMiB;
+            RequestIds = Math.Min(RequestIds, ShortRequestIds);
+        }
+
+        BurstMiB = (int)Math.Min(burstMiB, ((long)BurstPutsMax * BurstValueBytes) >> 20);
 
         T Pick<T>(params T[] choices) => choices[random.Next(choices.Length)];
     }
@@ -58,6 +78,9 @@ internal sealed record DrawnCase
 
     public int ValueBytes { get; }
 
+    /// <summary>How often all those keys are deleted, and replaced by as many others.</summary>
+    public int Reloads { get; }
+
     /// <summary>The number of puts with an idempotency key.</summary>
     public int RequestIds { get; }
 
@@ -67,6 +90,9 @@ internal sealed record DrawnCase
 
     public int BurstWriters { get; }
 
+    /// <summary>Whether the writers of the burst all use one connection to one member.</summary>
+    public bool SharesConnection { get; }
+
     public BackupPace Backup { get; }
 
     /// <summary>Whether a follower is stopped for a second burst, and must then catch up.</summary>
@@ -74,6 +100,7 @@ internal sealed record DrawnCase
 
     public override string ToString() =>
         $"{MemoryMiB} MiB of memory; disks of {string.Join(", ", DiskMiB)} MiB; keys of {KeyBytes} + {ValueBytes} "
-        + $"bytes for {KeysPercent}% of the threshold; {RequestIds} request ids; a burst of {BurstMiB} MiB from "
-        + $"{BurstWriters} writers, {BurstValueBytes} bytes each; backup: {Backup}; restart: {RestartsFollower}";
+        + $"bytes for {KeysPercent}% of the threshold, reloaded {Reloads} times; {RequestIds} request ids; "
+        + $"a burst of {BurstMiB} MiB from {BurstWriters} writers{(SharesConnection ? " on one connection" : "")}, "
+        + $"{BurstValueBytes} bytes each; backup: {Backup}; restart: {RestartsFollower}";
 }

@@ -1,3 +1,4 @@
+using System.Net;
 using System.Security.Cryptography;
 using Google.Protobuf;
 using Grpc.Core;
@@ -5,10 +6,13 @@ using Quorate.Protocol;
 
 namespace Quorate.Checks;
 
-/// <summary>The writes and the backup of a <see cref="DrawnCase"/>. Nothing is retried.</summary>
+/// <summary>
+/// The writes and the backup of a <see cref="DrawnCase"/>. Every failure is recorded. A rejected write is then sent
+/// again, so that all builds store the same data.
+/// </summary>
 internal sealed class DrawnLoad(Cluster cluster, DrawnCase drawn, Timeline timeline)
 {
-    private const int PutsPerTxn = 128, SmallWriters = 64, ErrorsMax = 20;
+    private const int PutsPerTxn = 128, TxnWriters = 4, SmallWriters = 64, ErrorsMax = 20;
 
     // What a key takes in memory and in the store, apart from its own bytes.
     private const int MemoryBytesPerKey = 110, StoredBytesPerKey = 80;
@@ -16,28 +20,48 @@ internal sealed class DrawnLoad(Cluster cluster, DrawnCase drawn, Timeline timel
     // This bounds the time of a run, and leaves most of the smallest disk for history.
     private const long StoredBytesMax = 64 << 20;
 
-    private static readonly TimeSpan OverwritePause = TimeSpan.FromMilliseconds(10);
+    // One transaction of small keys goes with this much of a burst, so their number does not depend on a build's speed.
+    private const long BurstBytesPerTxn = 512 << 10;
+
+    // The load gives up once all writes have been rejected for as long as the limit.
+    private static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(100), RetryLimit = TimeSpan.FromSeconds(15);
 
     private int _keys;
+    private long _firstKey;
     private int _errors;
+    private int _rejected;
     private long _burstBytesLeft;
+    private double _lastSuccess;
 
     /// <summary>Whether the member aborted the backup to free memory.</summary>
     public bool WasBackupAborted { get; private set; }
 
-    // After a member has died, each further request would take a whole timeout.
-    private bool HasGivenUp => Volatile.Read(ref _errors) >= ErrorsMax;
+    /// <summary>The writes that were rejected at least once.</summary>
+    public int Rejected => Volatile.Read(ref _rejected);
+
+    /// <summary>Whether the work was cut short. After a member has died, each request can take a timeout.</summary>
+    public bool HasGivenUp => Volatile.Read(ref _errors) >= ErrorsMax;
 
     /// <summary>Creates the keys, which take their share of a memory threshold.</summary>
-    public async Task FillAsync(long thresholdBytes)
+    public Task FillAsync(long thresholdBytes)
     {
         _keys = (int)Math.Min(
             thresholdBytes / 100 * drawn.KeysPercent / (drawn.KeyBytes + MemoryBytesPerKey),
             StoredBytesMax / (drawn.KeyBytes + drawn.ValueBytes + StoredBytesPerKey));
+        return CreateKeysAsync();
+    }
+
+    /// <summary>Deletes all those keys and creates others, as often as the case says.</summary>
+    public async Task ReloadAsync()
+    {
         using var channel = cluster.OpenChannel(cluster.Nodes[0]);
-        await Parallel.ForEachAsync(
-            Enumerable.Range(0, _keys).Select(static number => (long)number).Chunk(PutsPerTxn),
-            (numbers, _) => new(PutAllAsync(channel, numbers.Select(KeyOf))));
+        for (var round = 0; round < drawn.Reloads && !HasGivenUp; round++)
+        {
+            var all = new DeleteRangeRequest { Key = KeyOf(0), RangeEnd = KeyOf(_keys) };
+            await WriteAsync("delete", () => new KV.KVClient(channel).DeleteRangeAsync(all).ResponseAsync);
+            _firstKey += _keys;
+            await CreateKeysAsync();
+        }
     }
 
     /// <summary>Overwrites random keys with puts that have an idempotency key.</summary>
@@ -47,17 +71,14 @@ internal sealed class DrawnLoad(Cluster cluster, DrawnCase drawn, Timeline timel
         var value = new byte[drawn.ValueBytes];
         var options = new ParallelOptions { MaxDegreeOfParallelism = SmallWriters };
         var ids = Enumerable.Range(0, drawn.RequestIds).TakeWhile(_ => !HasGivenUp);
-        await Parallel.ForEachAsync(ids, options, async (id, cancellationToken) =>
+        await Parallel.ForEachAsync(ids, options, (id, _) => new(WriteAsync("put with an id", () => SendAsync(id))));
+
+        async Task SendAsync(int id)
         {
             var url = $"{cluster.Nodes[id % cluster.Nodes.Count].Url}/key/{ScatteredKey(id).ToStringUtf8()}";
             using var put = new HttpRequestMessage(HttpMethod.Put, url) { Content = new ByteArrayContent(value) };
             put.Headers.Add("Idempotency-Key", $"{id}");
-            await RecordAsync("put with a request id", SendAsync(put, cancellationToken));
-        });
-
-        async Task SendAsync(HttpRequestMessage put, CancellationToken cancellationToken)
-        {
-            using var response = await http.SendAsync(put, cancellationToken);
+            using var response = await http.SendAsync(put);
             response.EnsureSuccessStatusCode();
         }
     }
@@ -68,34 +89,50 @@ internal sealed class DrawnLoad(Cluster cluster, DrawnCase drawn, Timeline timel
         var bytes = (long)drawn.BurstMiB << 20;
         _burstBytesLeft = bytes;
         var value = ByteString.CopyFrom(new byte[drawn.BurstValueBytes]);
+        using var shared = drawn.SharesConnection ? cluster.OpenChannel(members[0]) : null;
         var burst = Task.WhenAll(Enumerable.Range(0, drawn.BurstWriters).Select(async writer =>
         {
-            using var channel = cluster.OpenChannel(members[writer % members.Count]);
+            using var own = shared is null ? cluster.OpenChannel(members[writer % members.Count]) : null;
+            var kv = new KV.KVClient(shared ?? own);
             var put = new PutRequest { Key = ByteString.CopyFromUtf8($"burst/{writer}"), Value = value };
             while (Interlocked.Add(ref _burstBytesLeft, -value.Length) >= 0 && !HasGivenUp)
             {
-                await RecordAsync("large put", new KV.KVClient(channel).PutAsync(put).ResponseAsync);
+                await WriteAsync("large put", () => kv.PutAsync(put).ResponseAsync);
             }
         }));
-        var overwrites = OverwriteAsync(members[^1], burst);
+        var overwrites = OverwriteAsync(members[^1], bytes);
 
         // By then the backup's view has the most values that await a checkpoint.
-        await Workloads.UntilAsync(() => HasGivenUp || Interlocked.Read(ref _burstBytesLeft) < bytes / 4 * 3, default);
+        await UntilLeftAsync(bytes / 4 * 3);
         if (backup != BackupPace.None)
         {
-            await RecordAsync("backup", BackUpAsync(members[0], backup == BackupPace.Stalled ? burst : null));
+            var start = timeline.Now;
+            var failure = await TryAsync(BackUpAsync(members[0], backup == BackupPace.Stalled ? burst : null));
+            Record("backup", start, failure);
         }
 
         await Task.WhenAll(burst, overwrites);
     }
 
-    private async Task OverwriteAsync(ClusterNode member, Task until)
+    private async Task CreateKeysAsync()
+    {
+        using var channel = cluster.OpenChannel(cluster.Nodes[0]);
+        await Parallel.ForEachAsync(
+            Enumerable.Range(0, _keys).Chunk(PutsPerTxn).TakeWhile(_ => !HasGivenUp),
+            new ParallelOptions { MaxDegreeOfParallelism = TxnWriters },
+            (numbers, _) => new(PutAllAsync(channel, numbers.Select(number => KeyOf(number)))));
+    }
+
+    private Task UntilLeftAsync(long burstBytes) =>
+        Workloads.UntilAsync(() => HasGivenUp || Interlocked.Read(ref _burstBytesLeft) <= burstBytes, default);
+
+    private async Task OverwriteAsync(ClusterNode member, long burstBytes)
     {
         using var channel = cluster.OpenChannel(member);
-        for (var first = 0; !until.IsCompleted; first += PutsPerTxn)
+        for (var txn = 0; txn < burstBytes / BurstBytesPerTxn && !HasGivenUp; txn++)
         {
-            await PutAllAsync(channel, Enumerable.Range(first, PutsPerTxn).Select(ScatteredKey).Distinct());
-            await Task.Delay(OverwritePause);
+            await UntilLeftAsync(burstBytes - (txn * BurstBytesPerTxn));
+            await PutAllAsync(channel, Enumerable.Range(txn * PutsPerTxn, PutsPerTxn).Select(ScatteredKey).Distinct());
         }
     }
 
@@ -103,8 +140,8 @@ internal sealed class DrawnLoad(Cluster cluster, DrawnCase drawn, Timeline timel
     {
         var value = ByteString.CopyFrom(new byte[drawn.ValueBytes]);
         var puts = keys.Select(key => new RequestOp { RequestPut = new() { Key = key, Value = value } });
-        var call = new KV.KVClient(channel).TxnAsync(new() { Success = { puts } });
-        return RecordAsync("transaction", call.ResponseAsync);
+        var txn = new TxnRequest { Success = { puts } };
+        return WriteAsync("transaction", () => new KV.KVClient(channel).TxnAsync(txn).ResponseAsync);
     }
 
     private async Task BackUpAsync(ClusterNode member, Task? stallsUntil)
@@ -130,25 +167,67 @@ internal sealed class DrawnLoad(Cluster cluster, DrawnCase drawn, Timeline timel
         }
     }
 
-    private ByteString KeyOf(long number) => ByteString.CopyFromUtf8($"{number:D8}".PadRight(drawn.KeyBytes, 'k'));
+    private ByteString KeyOf(long number) =>
+        ByteString.CopyFromUtf8($"{_firstKey + number:D8}".PadRight(drawn.KeyBytes, 'k'));
 
     // A prime stride visits the keys out of order.
     private ByteString ScatteredKey(int turn) => KeyOf(turn * 7919L % _keys);
 
-    private async Task RecordAsync(string what, Task call)
+    private async Task WriteAsync(string what, Func<Task> send)
     {
         var start = timeline.Now;
-        string? error = null;
+        var failure = await TryAsync(send());
+        Record(what, start, failure);
+        if (IsRejection(failure))
+        {
+            Interlocked.Increment(ref _rejected);
+        }
+
+        while (IsRejection(failure) && !HasGivenUp)
+        {
+            if (timeline.Now - Math.Max(start, Volatile.Read(ref _lastSuccess)) > RetryLimit.TotalSeconds)
+            {
+                Interlocked.Add(ref _errors, ErrorsMax);
+                return;
+            }
+
+            await Task.Delay(RetryPause);
+            failure = await TryAsync(send());
+        }
+
+        if (failure is null)
+        {
+            Volatile.Write(ref _lastSuccess, timeline.Now);
+        }
+        else
+        {
+            Interlocked.Increment(ref _errors);
+        }
+    }
+
+    private void Record(string what, double start, Exception? failure)
+    {
+        var error = failure is null ? null : $"{what}: {(failure as RpcException)?.Status.Detail ?? failure.Message}";
+        timeline.Calls.Enqueue(new(what, start, timeline.Now - start, error));
+    }
+
+    // As in etcd, a backlog of apply has the status Unknown.
+    private static bool IsRejection(Exception? failure) => failure
+        is RpcException { StatusCode: StatusCode.ResourceExhausted }
+        or RpcException { Status.Detail: "etcdserver: too many requests" }
+        or HttpRequestException { StatusCode: HttpStatusCode.TooManyRequests or HttpStatusCode.InsufficientStorage }
+        or HttpRequestException { StatusCode: HttpStatusCode.ServiceUnavailable };
+
+    private static async Task<Exception?> TryAsync(Task call)
+    {
         try
         {
             await call;
+            return null;
         }
         catch (Exception e) when (e is RpcException or HttpRequestException)
         {
-            error = $"{what}: {(e as RpcException)?.Status.Detail ?? e.Message}";
-            Interlocked.Increment(ref _errors);
+            return e;
         }
-
-        timeline.Calls.Enqueue(new(what, start, timeline.Now - start, error));
     }
 }

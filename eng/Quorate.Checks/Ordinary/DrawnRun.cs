@@ -6,7 +6,13 @@ namespace Quorate.Checks;
 /// Runs a <see cref="DrawnCase"/> on one build. It checks the three promises of docs/operations/space.md, and that no
 /// member's anonymous memory exceeds its limit.
 /// </summary>
-internal sealed class DrawnRun(CheckContext context, string name, Build build, DrawnCase drawn) : IOrdinaryRun
+/// <param name="context">The check.</param>
+/// <param name="name">The heading of its column.</param>
+/// <param name="build">The build that the members run.</param>
+/// <param name="drawn">The case.</param>
+/// <param name="threshold">The <see cref="Threshold"/> of another run, so that both write the same keys.</param>
+internal sealed class DrawnRun(CheckContext context, string name, Build build, DrawnCase drawn, long? threshold = null)
+    : IOrdinaryRun
 {
     private const string KeptKey = "kept/key";
     private const int KeptVersions = 5;
@@ -15,12 +21,20 @@ internal sealed class DrawnRun(CheckContext context, string name, Build build, D
 
     private readonly Timeline _timeline = new();
     private readonly Cluster _cluster = context.NewCluster(OrdinaryMachines.Count, $"{name}-{drawn.Seed}", 0, build);
+    private readonly WriteCounter _written = new();
+    private DrawnLoad? _load;
+    private long? _writtenBytes;
 
     public string Name => name;
 
     public OrderedDictionary<string, double> Figures { get; } = [];
 
+    public RunCost Cost => new(_load?.Rejected ?? 0, _writtenBytes);
+
     public bool IsQuiet => _timeline.Violations.IsEmpty;
+
+    /// <summary>The memory threshold of which the keys take their share; null until it is known.</summary>
+    public long? Threshold { get; private set; } = threshold;
 
     public async Task RunAsync()
     {
@@ -55,12 +69,20 @@ internal sealed class DrawnRun(CheckContext context, string name, Build build, D
         await using var client = new QuorateClient(_cluster.Urls);
         var firstKept = await KeepHistoryAsync(client);
         var load = new DrawnLoad(_cluster, drawn, _timeline);
+        _load = load;
+        Threshold ??= (long)await WaitForMetricAsync("quorate_store_memory_limit_bytes");
         await using (var application = new Workloads(_timeline))
         {
             EverydayClients.Start(application, client, _timeline);
-            await load.FillAsync((long)await WaitForMetricAsync("quorate_store_memory_limit_bytes"));
+            await load.FillAsync(Threshold.Value);
+            await load.ReloadAsync();
             await load.UseRequestIdsAsync();
             await load.BurstAsync(_cluster.Nodes, drawn.Backup);
+            if (load.HasGivenUp)
+            {
+                return;
+            }
+
             await application.WaitForRecoveryAsync();
         }
 
@@ -68,6 +90,12 @@ internal sealed class DrawnRun(CheckContext context, string name, Build build, D
         if (drawn.RestartsFollower)
         {
             await RestartFollowerAsync(load);
+        }
+
+        // A member that was killed has not done all its work.
+        if (!load.HasGivenUp && _cluster.Nodes.All(static node => node.IsRunning))
+        {
+            _writtenBytes = _written.Measure(_cluster);
         }
 
         var kept = await client.History.GetAtAsync(KeyRange.Prefix(KeptKey), HistoryPoint.AtRevision(firstKept));
@@ -96,6 +124,7 @@ internal sealed class DrawnRun(CheckContext context, string name, Build build, D
     {
         var leader = await _cluster.WaitForLeaderAsync(Patience);
         var follower = _cluster.Nodes.Last(node => node != leader);
+        _written.Measure(_cluster);
         _timeline.Require(await follower.StopAsync(), $"{follower.Name} did not stop cleanly.");
         await load.BurstAsync([.. _cluster.Nodes.Where(node => node != follower)], BackupPace.None);
         _cluster.Start(follower);

@@ -8,6 +8,8 @@ internal interface IOrdinaryRun
 
     OrderedDictionary<string, double> Figures { get; }
 
+    RunCost Cost { get; }
+
     /// <summary>Whether it has found no problem.</summary>
     bool IsQuiet { get; }
 

@@ -20,10 +20,15 @@ internal sealed class OrdinaryRun(CheckContext context, string name, Build build
     private readonly Timeline _timeline = new();
     private readonly Cluster _cluster = context.NewCluster(OrdinaryMachines.Count, name, build: build);
     private readonly Cluster _standby = context.NewCluster(1, $"{name}-standby", portOffset: 50, build);
+    private readonly WriteCounter _written = new();
+    private int _rejected;
+    private long? _writtenBytes;
 
     public string Name => name;
 
     public OrderedDictionary<string, double> Figures { get; } = [];
+
+    public RunCost Cost => new(_rejected, _writtenBytes);
 
     public bool IsQuiet => _timeline.Violations.IsEmpty;
 
@@ -38,6 +43,10 @@ internal sealed class OrdinaryRun(CheckContext context, string name, Build build
             await Task.WhenAll(_cluster.StartAllAsync(), _standby.StartAllAsync());
             await WaitUntilHealthyAsync();
             await RunStepsAsync();
+
+            // A run in which puts failed has done less work.
+            var isComplete = _timeline.Calls.All(static call => call.Error is null);
+            _writtenBytes = isComplete ? _written.Measure(_cluster) : null;
             _timeline.Require(!IsQuiet || await _cluster.HashesAgreeAsync(Patience), "The members' hashes differ.");
         }
         catch (Exception e) when (e is TimeoutException or QuorateException)
@@ -109,6 +118,7 @@ internal sealed class OrdinaryRun(CheckContext context, string name, Build build
                 await pace.WaitForNextTickAsync();
                 var start = _timeline.Now;
                 var outcome = await _cluster.Client.PutAsync(url, key, value);
+                Interlocked.Add(ref _rejected, outcome == Outcome.Refused ? 1 : 0);
                 var error = outcome == Outcome.Acknowledged ? null : $"put at {url}: {outcome}";
                 _timeline.Calls.Enqueue(new("put", start, _timeline.Now - start, error));
             }
@@ -156,6 +166,7 @@ internal sealed class OrdinaryRun(CheckContext context, string name, Build build
         SetQuota(8 * OrdinaryMachines.SmallestDiskMiB);
         foreach (var node in _cluster.Nodes)
         {
+            _written.Measure(_cluster);
             _timeline.Require(await node.StopAsync(), $"{node.Name} did not stop cleanly.");
             _cluster.Start(node);
             await _cluster.WaitForHealthAsync(Patience);

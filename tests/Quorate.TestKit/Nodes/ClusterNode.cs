@@ -141,6 +141,9 @@ public sealed class ClusterNode(
     /// <summary>The bytes that the node has written to disk so far. Only Linux counts them.</summary>
     public long WrittenBytes => ReadIoCounter("write_bytes:");
 
+    /// <summary>The bytes that it has written with system calls, to a tmpfs too. Sockets do not count.</summary>
+    public long FileWriteBytes => ReadIoCounter("wchar:");
+
     /// <summary>The bytes that it has read with system calls, from the page cache too; 0 except on Linux.</summary>
     public long ReadBytes => ReadIoCounter("rchar:");
 

@@ -30,10 +30,37 @@ public class Arguments
     public string Text(string name, string otherwise)
     {
         _known.Add($"{name} {(otherwise.Length > 0 ? otherwise : "...")}");
+        return Take(name) ?? otherwise;
+    }
+
+    /// <summary>Returns the values of an option that may be given several times.</summary>
+    public List<string> Texts(string name)
+    {
+        _known.Add($"{name} ... (repeatable)");
+        List<string> values = [];
+        while (Take(name) is { } value)
+        {
+            values.Add(value);
+        }
+
+        return values;
+    }
+
+    /// <summary>Rejects unrecognized arguments.</summary>
+    public void RefuseOthers()
+    {
+        if (_left.Count > 0)
+        {
+            throw new ArgumentException($"unknown: {string.Join(' ', _left)}");
+        }
+    }
+
+    private string? Take(string name)
+    {
         var at = _left.IndexOf(name);
         if (at < 0)
         {
-            return otherwise;
+            return null;
         }
 
         if (at + 1 == _left.Count)
@@ -44,14 +71,5 @@ public class Arguments
         var value = _left[at + 1];
         _left.RemoveRange(at, 2);
         return value;
-    }
-
-    /// <summary>Rejects unrecognized arguments.</summary>
-    public void RefuseOthers()
-    {
-        if (_left.Count > 0)
-        {
-            throw new ArgumentException($"unknown: {string.Join(' ', _left)}");
-        }
     }
 }
