@@ -87,6 +87,11 @@ public sealed class StateMachine : IDisposable
     public AppliedWork Work => _batch.Work;
 
     /// <summary>
+    /// Whether compacted history may still take memory that <see cref="CompactThoroughly"/> would free. Thread-safe.
+    /// </summary>
+    internal bool MayFreeMore => _compactor.MayFreeMore;
+
+    /// <summary>
     /// Whether compactions since the last checkpoint have freed enough bytes to justify a new one. Thread-safe.
     /// </summary>
     internal bool HasCompactedSinceCheckpoint =>
@@ -261,6 +266,12 @@ public sealed class StateMachine : IDisposable
         _board.Pins.Collect(_pins);
         return _compactor.HasWork(_pins);
     }
+
+    /// <summary>
+    /// Makes <see cref="CompactStep"/> also free the compacted versions that lie scattered between live ones, which is
+    /// normally not worth the copying. Only the writer may call this.
+    /// </summary>
+    internal void CompactThoroughly() => _compactor.BeThorough();
 
     /// <summary>Begins a snapshot of the current state, in constant time.</summary>
     public StateSnapshot BeginSnapshot()

@@ -141,6 +141,28 @@ public sealed class CompactionTests
     }
 
     [Fact]
+    public void A_thorough_pass_frees_scattered_versions_once_no_older_view_holds_them()
+    {
+        using var store = new StoreDriver(new StateMachineOptions { ChunkBytes = 4096 });
+        var keys = Enumerable.Range(0, 2000).ToList();
+        keys.ForEach(key => store.Put($"key{key}", "old"));
+        keys.FindAll(static key => key % 5 == 0).ForEach(key => store.Put($"key{key}", "new"));
+        var view = store.State.OpenView();
+        var before = store.State.Stats.RecordBytes;
+        store.Apply(new CompactCommand());
+
+        store.State.CompactThoroughly();
+        store.CompactFully();
+        Assert.Equal((before, true), (store.State.Stats.RecordBytes, store.State.MayFreeMore));
+        view.Dispose();
+        store.CompactFully();
+
+        var stats = store.State.Stats;
+        Assert.False(store.State.MayFreeMore);
+        Assert.InRange(stats.RecordBytes, stats.LiveRecordBytes, stats.LiveRecordBytes / 15 * 16);
+    }
+
+    [Fact]
     public void A_compaction_step_respects_its_byte_limit_even_within_a_chunk()
     {
         const int step = 1 << 12;

@@ -21,6 +21,10 @@ internal sealed unsafe class Compactor(KvTable table)
     // A chunk of at most a quarter of the normal size is worth merging even if all its records survive.
     private const int SmallChunkDivisor = 4;
 
+    // A chunk is examined if half of it may be garbage, and rewritten if a quarter is. A thorough pass copies more, to
+    // leave less than a sixteenth.
+    private const int SparseDivisor = 2, GarbageDivisor = 4, ThoroughDivisor = 16;
+
     private const int BetweenPasses = -1;
 
     private readonly RevisionLog _log = table.Log;
@@ -37,18 +41,23 @@ internal sealed unsafe class Compactor(KvTable table)
     private int _at = BetweenPasses;
     private long _blockingView;
     private bool _wantsPass;
+    private bool _isThorough;
 
     // A run is a sequence of adjacent sparse chunks that are merged into one. _runParts counts the chunks still to be
     // copied, and _target receives their surviving records.
     private int _runParts;
     private RecordChunk? _target;
     private volatile bool _isPassPending;
+    private volatile bool _mayFreeMore;
 
     /// <summary>
     /// Whether the compactor has yet to finish a pass over the memory chunks since the last compaction. A pass counts
     /// as finished even if it skipped chunks that open read views still use. Thread-safe.
     /// </summary>
     public bool IsPassPending => _isPassPending;
+
+    /// <summary>Whether no thorough pass has covered all chunks since the last compaction. Thread-safe.</summary>
+    public bool MayFreeMore => _mayFreeMore;
 
     /// <summary>The floors below which records may have been dropped.</summary>
     public HistoryFloors Reclaimed => _floors.Compact > 0 ? _floors : HistoryFloors.None;
@@ -61,6 +70,17 @@ internal sealed unsafe class Compactor(KvTable table)
     {
         _pendingFloors = (floors, batch);
         _isPassPending = true;
+        _mayFreeMore = true;
+    }
+
+    /// <summary>Also rewrites the chunks that are mostly live, until <see cref="MayFreeMore"/> is false.</summary>
+    public void BeThorough()
+    {
+        if (_mayFreeMore && !_isThorough)
+        {
+            _isThorough = true;
+            _wantsPass = true;
+        }
     }
 
     /// <summary>
@@ -127,6 +147,12 @@ internal sealed unsafe class Compactor(KvTable table)
 
                 // A compaction that arrived during this pass needs another one.
                 _isPassPending = _wantsPass;
+                if (_isThorough && !_wantsPass && _blockingView == 0)
+                {
+                    _isThorough = false;
+                    _mayFreeMore = false;
+                }
+
                 return false;
             }
 
@@ -162,8 +188,8 @@ internal sealed unsafe class Compactor(KvTable table)
 
     private bool IsSparse(in ChunkPart part)
     {
-        var mayFreeHalf = part.Chunk.ReclaimableBytes * 2 >= part.Bytes;
-        return mayFreeHalf || part.Bytes <= _log.ChunkBytes / SmallChunkDivisor;
+        var mayFreeEnough = part.Chunk.ReclaimableBytes * (_isThorough ? ThoroughDivisor : SparseDivisor) >= part.Bytes;
+        return mayFreeEnough || part.Bytes <= _log.ChunkBytes / SmallChunkDivisor;
     }
 
     // Tries to start a run: adjacent sparse chunks whose surviving records fit in one new chunk.
@@ -197,9 +223,9 @@ internal sealed unsafe class Compactor(KvTable table)
         examined++;
 
         // Copying is worthwhile only if it frees enough memory or reduces the number of small chunks.
-        var freesAQuarter = keptBytes * 4 <= usedBytes * 3;
+        var freesEnough = (usedBytes - keptBytes) * (_isThorough ? ThoroughDivisor : GarbageDivisor) >= usedBytes;
         var joinsSmall = count > 1 && usedBytes <= _log.ChunkBytes / 2;
-        if (count == 0 || (!freesAQuarter && !joinsSmall))
+        if (count == 0 || (!freesEnough && !joinsSmall))
         {
             return false;
         }

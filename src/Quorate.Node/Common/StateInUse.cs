@@ -12,6 +12,7 @@ internal sealed class StateInUse(StateMachine machine) : IDisposable
     private StateMachine _machine = machine;
     private volatile bool _isStuck;
     private volatile bool _isMemoryLow;
+    private volatile bool _isMemoryExceeded;
 
     /// <summary>Whether apply is waiting, because the next entry needs a value that is damaged.</summary>
     public bool IsApplyBlocked
@@ -28,6 +29,13 @@ internal sealed class StateInUse(StateMachine machine) : IDisposable
     {
         get => _isMemoryLow;
         set => _isMemoryLow = value;
+    }
+
+    /// <summary>Whether the store is above its memory threshold, so that all compacted history must be freed.</summary>
+    public bool IsMemoryExceeded
+    {
+        get => _isMemoryExceeded;
+        set => _isMemoryExceeded = value;
     }
 
     /// <summary>The replicated state. Views of it may be opened on any thread.</summary>

@@ -227,7 +227,7 @@ internal sealed class ApplyLoop : IApplySink, IDisposable
 
         if (_checkpoints.Step())
         {
-            _compacting = _state.Machine.CanCompact();
+            _compacting = CanCompact();
             return true;
         }
 
@@ -287,6 +287,16 @@ internal sealed class ApplyLoop : IApplySink, IDisposable
         }
     }
 
+    private bool CanCompact()
+    {
+        if (_state.IsMemoryExceeded)
+        {
+            _state.Machine.CompactThoroughly();
+        }
+
+        return _state.Machine.CanCompact();
+    }
+
     private bool StepCompaction()
     {
         var worked = _compacting;
@@ -342,7 +352,7 @@ internal sealed class ApplyLoop : IApplySink, IDisposable
         }
 
         Leases.OnApplied(_state.Machine.LeaseChanges);
-        _compacting = _state.Machine.CanCompact();
+        _compacting = CanCompact();
         if (!_compacting)
         {
             _uncompactedBytes = 0;

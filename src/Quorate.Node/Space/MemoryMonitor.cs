@@ -23,6 +23,9 @@ internal sealed class MemoryMonitor(MemoryPlan plan, bool inMemory, ILogger logg
 
     private long _usedBytes;
     private long _recordBytes;
+
+    // All memory, less the parts that the plan has for values and as headroom.
+    private long _overflowBytes;
     private bool _isHigh;
 
     // The temporarily raised alarm threshold (see ComputeExtendedBytes), or 0 if the usual threshold applies.
@@ -34,6 +37,9 @@ internal sealed class MemoryMonitor(MemoryPlan plan, bool inMemory, ILogger logg
 
     /// <summary>Whether the store uses so much memory that puts must stop.</summary>
     public bool IsShort { get; private set; }
+
+    /// <summary>Whether the store is above its threshold, but only because of history that is being freed.</summary>
+    public bool IsFreeing { get; private set; }
 
     /// <summary>The memory that the store may use; <c>long.MaxValue</c> if the limit is unknown.</summary>
     public long LimitBytes => plan.StoreBytes;
@@ -58,7 +64,12 @@ internal sealed class MemoryMonitor(MemoryPlan plan, bool inMemory, ILogger logg
     /// <param name="isCompacted">Whether the store is compacted up to its current revision.</param>
     /// <param name="retainedBytes">The history that policies keep, which no compaction can free.</param>
     /// <param name="tableBytes">The memory of the other replicated tables, such as leases and users.</param>
-    public void Measure(StateMachineStats store, bool isCompacted, long retainedBytes = 0, long tableBytes = 0)
+    /// <param name="stayingBytes">
+    /// While history is being freed, the memory of the part that stays. Null if nothing is being freed.
+    /// </param>
+    public void Measure(
+        StateMachineStats store, bool isCompacted, long retainedBytes = 0, long tableBytes = 0,
+        long? stayingBytes = null)
     {
         if (plan.LimitBytes is not { } limit)
         {
@@ -77,7 +88,9 @@ internal sealed class MemoryMonitor(MemoryPlan plan, bool inMemory, ILogger logg
         var isHistoryFreed = isCompacted && retainedBytes < usual - ClearLevelOf(usual);
         _extendedBytes = ComputeExtendedBytes(store, isHistoryFreed, usual, tableBytes);
         _isHigh = Exceeds(usual / 100 * WarningPercent, wasHigh);
-        IsShort = _usedBytes >= _extendedBytes && Exceeds(usual, wasShort);
+        var isOver = _usedBytes >= _extendedBytes && Exceeds(usual, wasShort);
+        IsFreeing = isOver && !wasShort && stayingBytes is { } staying && FitsWhileFreeing(store, tableBytes + staying);
+        IsShort = isOver && !IsFreeing;
         if (IsShort)
         {
             // A shortage ends the extension, so that it clears only at the usual level.
@@ -127,7 +140,19 @@ internal sealed class MemoryMonitor(MemoryPlan plan, bool inMemory, ILogger logg
 
         // Transient memory can outgrow the plan only by a fault, such as failing checkpoints. The alarm is then the
         // last defense against being killed.
-        _usedBytes = Math.Max(LastingBytes, allBytes - plan.ValueBytes - plan.HeadroomBytes);
+        _overflowBytes = allBytes - plan.ValueBytes - plan.HeadroomBytes;
+        _usedBytes = Math.Max(LastingBytes, _overflowBytes);
+    }
+
+    // The plan lets a delete of all keys double a full store. History that is being freed may use the part of that
+    // allowance which the tombstones of the live keys would not need. So a delete never makes the store short by
+    // itself, and the peak is no higher than that of such a delete.
+    private bool FitsWhileFreeing(StateMachineStats store, long otherStayingBytes)
+    {
+        var indexBytes = (long)((double)store.IndexBytes * store.Keys / Math.Max(1, store.IndexedKeys));
+        var liveBytes = store.LiveRecordBytes + indexBytes + (inMemory ? store.LiveBytes : 0);
+        var stayingBytes = Math.Min(LastingBytes, liveBytes + otherStayingBytes);
+        return Math.Max(_overflowBytes, (LastingBytes + stayingBytes) / 2) < plan.StoreBytes;
     }
 
     // Breaks a deadlock after a large delete. The delete's tombstones can keep memory usage above the alarm threshold.

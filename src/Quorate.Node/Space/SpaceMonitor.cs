@@ -39,6 +39,9 @@ internal sealed class SpaceMonitor(
     private long _leaderlessTick, _longExpired;
     private bool _hasGrownByPuts;
 
+    // The apply loop may finish freeing memory between the opening of a view and its measurement.
+    private bool _wasFreeingMemory;
+
     public required DiskSpace Disk { get; init; }
 
     public required MemoryMonitor Memory { get; init; }
@@ -69,6 +72,11 @@ internal sealed class SpaceMonitor(
     private bool IsCompactionWanted => (_hasWaiting || IsNewlyExpired) && !executor.IsCompacting;
 
     private bool HasGrownByStep => state.Root.SizeBytes - _measured.Bytes > StepBytes;
+
+    private bool IsFreeingMemory => state.Machine.MayFreeMore || IsFreeingValues;
+
+    // The values of an in-memory store are freed by a checkpoint.
+    private bool IsFreeingValues => context.Options.InMemory && IsReclaimingDisk();
 
     private long StepBytes =>
         Math.Min(Limits.QuotaBytes, Math.Max(_measured.HeadroomBytes, HeadroomBytesMin)) / SpacePolicy.StepShare;
@@ -123,6 +131,7 @@ internal sealed class SpaceMonitor(
             _revoked.UntilTick = now + context.Options.ElectionTicks;
         }
 
+        _wasFreeingMemory = IsFreeingMemory;
         _revoked.Count = count;
         _delaysClaims = now < _revoked.UntilTick;
         if (core.Leader == NodeId.None)
@@ -138,7 +147,11 @@ internal sealed class SpaceMonitor(
     /// <summary>Measures this member, and adds the result to its health report.</summary>
     public Vitals AddTo(Vitals report, StoreRoot root)
     {
-        Memory.Measure(root.Stats, root.LastCompaction == root.Revision, root.RetainedBytes, root.Tables.MemoryBytes);
+        var isFreeing = _wasFreeingMemory || IsFreeingMemory
+            || SpacePolicy.CompactsForMemory(BudgetOf(root), Memory.LimitBytes);
+        Memory.Measure(
+            root.Stats, root.LastCompaction == root.Revision, root.RetainedBytes, root.Tables.MemoryBytes,
+            isFreeing ? MeasureKeptHistory(root) : null);
 
         // A derived quota never shrinks, because some file systems report a size that varies.
         if (context.Options.HasDefaultQuota && Disk.Usage is { SizeBytes: var size })
@@ -190,7 +203,8 @@ internal sealed class SpaceMonitor(
         UpdateLongExpired(root);
         Memory.Publish(cluster);
         var withHeld = ResourceUse.OfMemory(Memory.LastingBytes + root.Stats.HeldBytes, Memory.LimitBytes);
-        state.IsMemoryLow = SpacePolicy.IsLow(BudgetOf(root), withHeld);
+        state.IsMemoryLow = SpacePolicy.IsLow(BudgetOf(root), withHeld) || Memory.IsFreeing;
+        state.IsMemoryExceeded = Memory.IsFreeing || Memory.IsShort;
 
         var revisions = root.Revision.Value - root.LastCompaction.Value;
         var usage = CollectUsage(root, cluster, now, revisions);
@@ -218,6 +232,26 @@ internal sealed class SpaceMonitor(
                 _memorySettling = (settledTick, revisions);
             }
         }
+    }
+
+    // An upper bound on the memory of the history that a set retention or a prefix's policy keeps.
+    private long MeasureKeptHistory(StoreRoot root)
+    {
+        if (!_limits.CompactsEarly)
+        {
+            return root.Stats.KeptBytes - root.Stats.LiveBytes;
+        }
+
+        var bytes = 0L;
+        for (var at = 0; at < root.Space.Length; at++)
+        {
+            if (root.Tables.Policies.Prefixes[at].KeepHistorySeconds > 0)
+            {
+                bytes += context.Options.InMemory ? root.Space[at].History : root.Space[at].HistoryKeys;
+            }
+        }
+
+        return bytes;
     }
 
     // Whether the last change of size came from puts. Deletes grow the store too, but they reduce its live data.
@@ -249,7 +283,9 @@ internal sealed class SpaceMonitor(
     private SpaceUsage CollectUsage(StoreRoot root, ClusterVitals cluster, long now, long revisions)
     {
         // Memory and disk use are left out until the last compaction shows its effect, or they would cause another.
-        var isMemorySettled = now >= _memorySettling.UntilTick || revisions >= _memorySettling.Revisions;
+        // A store that is above its threshold after that has grown back, in however few revisions.
+        var isMemorySettled = now >= _memorySettling.UntilTick || revisions >= _memorySettling.Revisions
+            || (Memory.IsFreeing && !IsFreeingValues);
         var isDiskSettled =
             (now >= _diskSettling.UntilTick && !IsReclaimingDisk()) || root.SizeBytes >= _diskSettling.Bytes;
         return new SpaceUsage(BudgetOf(root), cluster, context.Self)

@@ -109,6 +109,12 @@ internal static class SpacePolicy
     public static bool IsLow(SpaceBudget budget, ResourceUse use) =>
         use.Used >= use.Mark && budget.Of(use.Resource).FreeableBytes >= use.Capacity / StepShare;
 
+    /// <summary>Whether a member that has reached this memory threshold would compact the history.</summary>
+    public static bool CompactsForMemory(SpaceBudget budget, long threshold) =>
+        budget.Limits.CompactsEarly
+        && !budget.Root.Tables.Alarms.StopsWrites
+        && ForResource(budget, ResourceUse.OfMemory(used: threshold, threshold), NodeId.None) is not null;
+
     /// <summary>A lower bound on the history that would be compacted for writes that need its space.</summary>
     public static long SurelyFreeable(StoreRoot root, SpaceLimits limits)
     {

@@ -147,6 +147,25 @@ public sealed class StoreLimitTests
         }
     }
 
+    // The threshold is 444 MiB. The live keys' tombstones must still fit in twice that.
+    [Theory]
+    [InlineData(800, 0, 0L, false)]
+    [InlineData(800, 0, null, true)]
+    [InlineData(800, 100, 0L, true)]
+    [InlineData(500, 300, 0L, false)]
+    [InlineData(500, 300, 100 * MiB, true)]
+    [InlineData(450, 450, 0L, true)]
+    public void History_that_is_being_freed_may_use_only_the_memory_that_deletes_would_not_need(
+        long usedMiB, long liveMiB, long? keptBytes, bool isShort)
+    {
+        var monitor = MonitorOf(new MemberOptions { Name = "n1", DataDirectory = "/data", InitialCluster = [] });
+        var stats = StatsOf(usedMiB * MiB) with { Keys = liveMiB, IndexedKeys = usedMiB };
+
+        monitor.Measure(stats, isCompacted: false, stayingBytes: keptBytes);
+
+        Assert.Equal((isShort, !isShort), (monitor.IsShort, monitor.IsFreeing));
+    }
+
     [Theory]
     [InlineData(false, 16 * MiB, false)]
     [InlineData(true, 16 * MiB, true)]
