@@ -17,7 +17,7 @@ public sealed class GarbageLimitTests
         double use, long liveMiB, int pauseMs, int expected)
     {
         var (bytes, collections, time) = (liveMiB * MiB, 0, new FakeTimeProvider());
-        var limit = new GarbageLimit(() => bytes, () => use, Collect, time);
+        var limit = new GarbageLimit(() => bytes, () => liveMiB * MiB, () => use, Collect, time);
 
         for (var check = 0; check < 70; check++)
         {
@@ -35,11 +35,31 @@ public sealed class GarbageLimitTests
         }
     }
 
+    [Theory]
+    [InlineData(300, 0)]
+    [InlineData(10, 1)]
+    public void A_heap_that_grew_large_while_memory_was_ample_is_collected_only_if_the_growth_is_garbage(
+        long survivingMiB, int expected)
+    {
+        var (bytes, survivors, use, collections) = (10 * MiB, 10 * MiB, 0.5, 0);
+        var limit = new GarbageLimit(() => bytes, () => survivors, () => use, () => collections++, TimeProvider.System);
+        limit.Check();
+        (bytes, survivors) = (300 * MiB, survivingMiB * MiB);
+        limit.Check();
+
+        bytes += 20 * MiB;
+        use = 0.9;
+        limit.Check();
+
+        Assert.Equal(expected, collections);
+    }
+
     [Fact]
     public void Growth_that_survives_causes_only_one_collection()
     {
         var (bytes, collections) = (10 * MiB, 0);
-        var limit = new GarbageLimit(() => bytes, static () => 1, () => collections++, TimeProvider.System);
+        var limit = new GarbageLimit(
+            () => bytes, () => bytes, static () => 1, () => collections++, TimeProvider.System);
         limit.Check();
 
         bytes += 20 * MiB;

@@ -9,10 +9,12 @@ namespace Quorate.Cli.Serve;
 /// double between full collections, and does not plan for the store's native memory.
 /// </summary>
 /// <param name="measureHeap">Returns the size of all objects, including garbage.</param>
+/// <param name="measureSurvivors">Returns the size of the small objects that the last collection left.</param>
 /// <param name="measureUse">Returns the resident share of the memory limit, which reads a file.</param>
 /// <param name="collect">Collects all garbage and returns the free memory to the system.</param>
 /// <param name="time">Times the pauses.</param>
-internal sealed class GarbageLimit(Func<long> measureHeap, Func<double> measureUse, Action collect, TimeProvider time)
+internal sealed class GarbageLimit(
+    Func<long> measureHeap, Func<long> measureSurvivors, Func<double> measureUse, Action collect, TimeProvider time)
 {
     // Between these shares of the limit, collections leave the process this multiple of their pause to run.
     private const double ShortShare = 3.0 / 4, UrgentShare = 7.0 / 8;
@@ -46,8 +48,8 @@ internal sealed class GarbageLimit(Func<long> measureHeap, Func<double> measureU
         }
 
         var limit = new GarbageLimit(
-            static () => GC.GetTotalMemory(forceFullCollection: false), ProcessMemory.MeasureResidentShare,
-            new IdleCollector.ProcessHeap().Collect, TimeProvider.System);
+            static () => GC.GetTotalMemory(forceFullCollection: false), MeasureSurvivors,
+            ProcessMemory.MeasureResidentShare, new IdleCollector.ProcessHeap().Collect, TimeProvider.System);
         member.TryObserveStatus(limit.Check);
     }
 
@@ -64,7 +66,10 @@ internal sealed class GarbageLimit(Func<long> measureHeap, Func<double> measureU
 
         _measuredBytes = bytes;
         var began = time.GetTimestamp();
-        if (measureUse() > (began >= _cheapAgainAt ? ShortShare : UrgentShare))
+        var isShort = measureUse() > (began >= _cheapAgainAt ? ShortShare : UrgentShare);
+
+        // The smallest size may be as old as the process, so it does not show that the heap is still small.
+        if (isShort && measureSurvivors() <= HeapBytesMax)
         {
             collect();
             var ended = time.GetTimestamp();
@@ -74,5 +79,17 @@ internal sealed class GarbageLimit(Func<long> measureHeap, Func<double> measureU
             _smallestBytes = measureHeap();
             _measuredBytes = _smallestBytes;
         }
+    }
+
+    // Large objects are left out. They are few, and the garbage of large values is among them until a full collection.
+    private static long MeasureSurvivors()
+    {
+        var bytes = 0L;
+        foreach (var generation in GC.GetGCMemoryInfo().GenerationInfo[..(GC.MaxGeneration + 1)])
+        {
+            bytes += generation.SizeAfterBytes - generation.FragmentationAfterBytes;
+        }
+
+        return bytes;
     }
 }
