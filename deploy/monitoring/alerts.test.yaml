@@ -82,6 +82,8 @@ tests:
       - {series: 'quorate_raft_member_stalled{instance="a", name="good", cause="behind"}', values: _x44 1 1 stale}
       - {series: 'quorate_storage_files_missing{instance="bad"}', values: 1x60}
       - {series: 'quorate_storage_files_missing{instance="good"}', values: 0x60}
+      - {series: 'quorate_storage_wal_gap{instance="bad"}', values: 1x60}
+      - {series: 'quorate_storage_wal_gap{instance="good"}', values: 0x60}
       - {series: 'quorate_audit_log_failing{instance="bad"}', values: 1x60}
       - {series: 'quorate_audit_log_failing{instance="good"}', values: 0x60}
     promql_expr_test:
@@ -94,6 +96,9 @@ tests:
       - expr: count by (name, cause) (ALERTS{alertname="QuorateMemberStalled", alertstate="firing"})
         eval_time: 45m
         exp_samples: [{labels: '{name="bad", cause="link"}', value: 1}]
+      - expr: count by (instance) (ALERTS{alertname="QuorateWalGap", alertstate="firing"})
+        eval_time: 45m
+        exp_samples: [{labels: '{instance="bad"}', value: 1}]
       - expr: count by (instance) (ALERTS{alertname="QuorateFilesMissing", alertstate="firing"})
         eval_time: 45m
         exp_samples: [{labels: '{instance="bad"}', value: 1}]

@@ -206,6 +206,13 @@ groups:
           summary: "{{ $labels.instance }} has lost its data directory or WAL. Do not restart it yet."
           runbook_url: docs/troubleshooting/troubleshooting.md#the-data-directory-was-deleted
 
+      - alert: QuorateWalGap
+        expr: quorate_storage_wal_gap == 1
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} started without one of its WAL files, and may have lost writes."
+          runbook_url: docs/troubleshooting/troubleshooting.md#a-wal-file-is-missing
+
       - alert: QuorateDamagedFiles
         expr: quorate_storage_damaged_files_total > 0
         labels: {severity: warning}

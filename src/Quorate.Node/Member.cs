@@ -314,6 +314,7 @@ public sealed partial class Member : IDisposable
             WaitingFor = _group.Bootstrap.WaitingFor,
             Away = _process.Hub.FindAway(),
             Damage = _process.Facts.Damage,
+            WalGap = _process.Wal.Gaps.Warnings.FirstOrDefault(),
             NoSpace = _process.Log.NoSpace,
             InMemory = _options.InMemory,
             Recovered = _process.Recovered,

@@ -53,8 +53,8 @@ public sealed record DiskWrite(IFile File, long Offset, IReadOnlyList<ReadOnlyMe
     internal FramePlan? Plan { get; init; }
 
     /// <summary>
-    /// Writes and syncs the frame, blocking until it is durable. Then, if the term or vote changed or the log is going
-    /// idle, updates the WAL's separate record of each Raft group's term, vote and last entry.
+    /// Writes and syncs the frame, blocking until it is durable. Then, if the term or vote changed, a segment began or
+    /// the log is going idle, updates the WAL's separate record of each Raft group's term, vote and last entry.
     /// </summary>
     public static void Run(DiskWrite write)
     {

@@ -36,6 +36,14 @@ public sealed class DamageException : StorageException
         What = what;
     }
 
+    /// <summary>Creates the exception with a sentence about what to try before the usual advice.</summary>
+    internal DamageException(string path, long offset, string what, string firstStep)
+        : base(path, $"{path} is damaged at offset {offset}: {what}. {firstStep} {Advice}", inner: null)
+    {
+        Offset = offset;
+        What = what;
+    }
+
     /// <summary>Where the damage begins, in bytes.</summary>
     public long Offset { get; }
 

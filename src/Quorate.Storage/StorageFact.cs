@@ -40,6 +40,13 @@ public abstract record StorageFact
             + "; that part of the WAL is skipped, because a checkpoint covers it";
     }
 
+    /// <summary>This startup or an earlier one found a WAL file missing; see <see cref="WalGaps"/>.</summary>
+    internal sealed record WalGap(string Warning) : StorageFact
+    {
+        /// <inheritdoc/>
+        public override string ToString() => Warning;
+    }
+
     /// <summary>A WAL frame that was stored twice has one damaged copy. The other copy was used.</summary>
     public sealed record FrameCopyBad(string Path, long Offset, ulong Batch) : StorageFact
     {

@@ -106,7 +106,7 @@ public sealed class DataDirectoryTests
         for (var i = 0; i < 2; i++)
         {
             var fault = Assert.Throws<DamageException>(() => directory.OpenLog(Options));
-            Assert.Contains("the WAL is missing", fault.Message);
+            Assert.Contains(what == "zeros" ? "batch 1 is missing or damaged" : "the WAL is missing", fault.Message);
         }
     }
 

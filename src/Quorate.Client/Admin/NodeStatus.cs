@@ -182,6 +182,11 @@ public sealed record NodeStatus
     /// <summary>Whether the node's data directory or WAL was deleted or replaced.</summary>
     public bool FilesMissing { get; init; }
 
+    /// <summary>
+    /// The warning that a startup found a WAL file missing, with the steps that clear it; null if there is none.
+    /// </summary>
+    public string? WalGap { get; init; }
+
     /// <summary>Whether the node has an audit log that it cannot write.</summary>
     public bool AuditFailing { get; init; }
 

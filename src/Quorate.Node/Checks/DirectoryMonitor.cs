@@ -41,6 +41,7 @@ internal sealed class DirectoryMonitor(DataDirectory directory, Wal wal, MemberO
             {
                 // No file that the member depends on is gone. Other deleted files can be replaced while it runs.
                 wal.MarkUnlinkedSegments();
+                wal.Gaps.Update();
                 _groups.ForEach(static group => group.Scrubber.RewriteDeletedCheckpoint());
             }
         }

@@ -297,6 +297,9 @@ internal static partial class NodeLog
     [LoggerMessage(1092, LogLevel.Warning, "Failed to record the end of the WAL at shutdown: {Reason}")]
     public static partial void WalPositionNotSaved(this ILogger logger, string reason);
 
+    [LoggerMessage(1093, LogLevel.Warning, "{Warning}.")]
+    public static partial void WalGap(this ILogger logger, string warning);
+
     [LoggerMessage(
         1081, LogLevel.Error,
         "Members have different states, and no majority agrees on one: {Finding}. Writes are rejected. Start the "

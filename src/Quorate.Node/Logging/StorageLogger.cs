@@ -37,6 +37,9 @@ internal sealed class StorageLogger(ILogger logger, NodeMetrics metrics)
             case StorageFact.WalTailCut cut:
                 logger.TailCut(cut.Path, cut.Offset);
                 break;
+            case StorageFact.WalGap gap:
+                logger.WalGap(gap.Warning);
+                break;
             case StorageFact.UnknownFile unknown:
                 logger.UnknownFile(unknown.Path);
                 break;

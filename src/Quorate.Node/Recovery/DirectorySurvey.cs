@@ -82,6 +82,9 @@ public sealed class DirectorySurvey
     /// <summary>Whether its log ends in a write that is incomplete or damaged, and so is ignored.</summary>
     internal bool HasTornTail { get; private init; }
 
+    /// <summary>Whether a WAL file that may have held acknowledged entries is or was missing.</summary>
+    internal bool HasWalGap { get; private init; }
+
     /// <summary>Reads a directory that nothing else uses. No file is changed.</summary>
     /// <exception cref="StorageException">Log or snapshots cannot be read, or are damaged.</exception>
     public static DirectorySurvey Read(DataDirectory directory) => Read(directory, verifiesSegments: true);
@@ -106,12 +109,13 @@ public sealed class DirectorySurvey
         var list = snapshots.List();
         var ignoresLog = list.Count > 0 && !Holds(log.Before, log.Entries, list[0].Last);
         var warnings = facts.Concat(snapshots.TakeFacts())
-            .Where(fact =>
-                fact is StorageFact.SnapshotSkipped or StorageFact.WalTailCut or StorageFact.WalPrefixSkipped);
+            .Where(fact => fact is StorageFact.SnapshotSkipped or StorageFact.WalTailCut
+                or StorageFact.WalPrefixSkipped or StorageFact.WalGap);
         return new DirectorySurvey(directory, log, list, ignoresLog)
         {
             Segments = segments,
             HasTornTail = facts.Any(fact => fact is StorageFact.WalTailCut),
+            HasWalGap = facts.Any(fact => fact is StorageFact.WalGap),
             Warnings = [.. warnings.Select(fact => $"{fact}"), .. snapshots.Damaged],
         };
     }

@@ -179,6 +179,7 @@ public sealed class RecoveryPlan
                 $"{path} lost its log to damage and has not caught up, so it may have acknowledged later entries",
             { HasTornTail: true } when survey.HardState.Term >= Own.Last.Term =>
                 $"the last write to {path} is incomplete or damaged, and may have been acknowledged",
+            { HasWalGap: true } => $"a WAL file of {path} is missing, and may have held acknowledged entries",
             { IsLogBehindSnapshot: true } => $"the WAL of {path} ends before its snapshot, and may be an old copy",
 
             // A more up-to-date log was passed over only because it lacks a committed entry.

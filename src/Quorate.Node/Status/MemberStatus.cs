@@ -80,6 +80,9 @@ public sealed record MemberStatus
     /// <summary>A path in the data directory that was deleted or replaced while the member ran, or null.</summary>
     internal string? MissingPath { get; init; }
 
+    /// <summary>The warning about a missing WAL file that the operator has not cleared yet, or null.</summary>
+    internal string? WalGap { get; init; }
+
     /// <inheritdoc cref="IdentityConflict"/>
     internal IdentityConflict? Conflict { get; init; }
 

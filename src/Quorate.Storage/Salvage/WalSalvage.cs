@@ -28,6 +28,8 @@ internal sealed class WalSalvage
             return;
         }
 
+        EarlierGaps = [.. Files.List(source.WalPath).Select(WalGaps.SegmentOf).OfType<ulong>()
+            .Select(segment => WalGaps.Describe(source.WalPath, segment))];
         var slot = ReadSlot();
         var frames = ReadFrames();
         CheckAsAtStartup();
@@ -53,7 +55,7 @@ internal sealed class WalSalvage
         // LastHeld is the last entry that the member may have held before an earlier loss of its log. _savedFrame is
         // durable according to WalPosition. AtStartup is null if normal recovery failed or found no frames.
         var isEndMissing = frames.Count == 0 || source.LastHeld > Last || _isOutdated
-            || frames[^1].Header.Number < _savedFrame || !CheckNextSegment(frames[^1].Header);
+            || frames[^1].Header.Number < _savedFrame || !CheckEnd(frames[^1].Header, slot);
         IsEndUnknown = isEndMissing || (AtStartup is null && MayHaveLostFramesAfter(frames[^1], slot?.Number));
     }
 
@@ -62,6 +64,9 @@ internal sealed class WalSalvage
 
     /// <summary>Describes the stale files that startup would skip, and an end that cannot be verified.</summary>
     public List<string> Notes { get; } = [];
+
+    /// <summary>Describes the missing files that a startup has continued without; see <see cref="WalGaps"/>.</summary>
+    public IReadOnlyList<string> EarlierGaps { get; } = [];
 
     /// <summary>The entries in ascending order. Indexes that are left out have been trimmed or lost.</summary>
     public IReadOnlyList<SalvagedRecord> Entries => _entries;
@@ -267,37 +272,35 @@ internal sealed class WalSalvage
 
     private long? TruncatedAt(SalvagedFrame frame) => _segments.Find(one => one.Id == frame.Header.Segment).TruncatedAt;
 
-    // Only the next segment can prove that no frame followed `last`. Returns false if a later one shows that the next
-    // has existed. Startup accepts that, because earlier releases left such gaps when they deleted unused segments.
-    private bool CheckNextSegment(in FrameHeader last)
+    // Reports the files that are missing after `last`. Returns false if one of them may have held frames.
+    private bool CheckEnd(in FrameHeader last, SlotState? slot)
     {
-        var nextId = last.Segment + 1;
-        var path = Path.Join(_source.WalPath, WalSegment.NameOf(nextId));
-        var following = _segments.Find(one => one.Id >= nextId).Id;
-        if (following > nextId)
+        var end = WalEnd.Of(Files.List(_source.WalPath), last.Segment, last.Number, slot);
+        var path = Path.Join(_source.WalPath, WalSegment.NameOf(end.Segment));
+        switch (end.Kind)
         {
-            Files.Report(path, 0, "the file is missing, although later WAL files exist");
-            return false;
+            case WalEndKind.Lost:
+                Files.Report(path, 0, "the file is missing, although it held acknowledged writes");
+                return false;
+            case WalEndKind.Gap:
+                Files.Report(path, 0, "the file is missing, although later WAL files exist");
+                return false;
+            case WalEndKind.Unverified:
+                IsEndUnverified = true;
+                Notes.Add(
+                    $"the end of the WAL cannot be verified, because {path} does not exist. That is normal on a full "
+                    + "disk or just after a new file was begun; but if WAL files were deleted, their entries are lost");
+                return true;
+            default:
+                return true;
         }
-
-        // A segment gets frames only after it has been renamed. A log with a single frame has never been in use.
-        var isBeingPrepared = Files.List(_source.WalPath).Contains(Path.GetFileName(path) + AtomicFile.TempExtension);
-        IsEndUnverified = following != nextId && !isBeingPrepared && last.Number > 1;
-        if (IsEndUnverified)
-        {
-            Notes.Add(
-                $"the end of the WAL cannot be verified, because {path} does not exist. That is normal on a full disk "
-                + "or just after a new file was begun; but if WAL files were deleted, their entries are lost");
-        }
-
-        return true;
     }
 
     // Whether frames after `last` may have been lost: the bytes where the next frame belongs are missing or unreadable.
     // `durable` is the frame number that the WAL separately recorded as synced.
     // - If it is above the number of `last`, the caller handles the loss up to that frame, which explains unreadable
     //   bytes after `last`. A truncated segment may have held even later frames.
-    // - Otherwise it does not show where the log ended, because only seals and changes of term or vote are recorded.
+    // - Otherwise it does not show where the log ended, because most frames are not recorded.
     private bool MayHaveLostFramesAfter(SalvagedFrame last, ulong? durable)
     {
         var id = last.Header.Segment;
@@ -325,6 +328,6 @@ internal sealed class WalSalvage
         }
 
         var followingPath = Path.Join(_source.WalPath, WalSegment.NameOf(following.Id));
-        return !isLossHandled && Files.IsUnreadable(followingPath, 0, FrameHeader.BlockMax + last.Header.Bytes);
+        return Files.IsUnreadable(followingPath, 0, FrameHeader.BlockMax + last.Header.Bytes);
     }
 }

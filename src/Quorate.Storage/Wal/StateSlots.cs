@@ -7,7 +7,17 @@ namespace Quorate.Storage;
 /// One record of the <c>slots</c> file: the number and hash of a durable WAL frame, and each Raft group's state as of
 /// that frame.
 /// </summary>
-internal readonly record struct SlotState(ulong Number, ulong Hash, GroupState[] Groups);
+internal readonly record struct SlotState(ulong Number, ulong Hash, GroupState[] Groups)
+{
+    /// <summary>
+    /// The id of the frame's segment, or 0 if it is not recorded. A writer that records it also writes a slot for the
+    /// first frame of each segment, which releases up to 0.2.0 do not.
+    /// </summary>
+    public ulong Segment { get; init; }
+
+    /// <summary>Whether the other slot is invalid, and so may have held a newer state.</summary>
+    public bool MayBeOutdated { get; init; }
+}
 
 /// <summary>A group's last durable entry, term and vote.</summary>
 internal readonly record struct GroupState(GroupId Group, EntryId Last, HardState HardState)
@@ -32,8 +42,8 @@ internal readonly record struct GroupState(GroupId Group, EntryId Last, HardStat
 
 /// <summary>
 /// A small file that detects a truncated WAL. It names a WAL frame that is already durable, so a log that ends before
-/// that frame must be damaged. The file is updated when the term or vote changes and when the log becomes idle. Updates
-/// alternate between its two blocks (slots). See docs/format/wal.md.
+/// that frame must be damaged. The file is updated when the term or vote changes, when a segment begins and when the
+/// log becomes idle. Updates alternate between its two blocks (slots). See docs/format/wal.md.
 /// </summary>
 internal sealed class StateSlots : IDisposable
 {
@@ -58,12 +68,6 @@ internal sealed class StateSlots : IDisposable
 
     /// <summary>The content of the newest valid slot at the time the file was opened.</summary>
     public SlotState Newest { get; }
-
-    /// <summary>
-    /// Whether both slots were valid when the file was opened. If not, the invalid one may have held a newer state than
-    /// <c>Newest</c>.
-    /// </summary>
-    public bool AreBothValid { get; private init; }
 
     /// <summary>Whether one of the file's two slots was damaged: neither valid nor all zeros.</summary>
     public bool IsOneBad { get; private init; }
@@ -94,16 +98,16 @@ internal sealed class StateSlots : IDisposable
         // Use the newest valid slot. A crash leaves at least one valid, because the two are never written together.
         var firstIsNewer = isFirstValid && (!isSecondValid || firstSequence > secondSequence);
         var sequence = firstIsNewer ? firstSequence : secondSequence;
+        var areBothValid = isFirstValid && isSecondValid;
 
         // If both slots are valid, overwrite the newer one next: it may never have been synced, so the older one may be
         // the only durable copy. Writes alternate between the slots by sequence number, so skip one number.
         return new StateSlots(
             files.Open(path, writable: true),
             crcStart,
-            isFirstValid && isSecondValid ? sequence + 1 : sequence,
-            firstIsNewer ? firstState : secondState)
+            areBothValid ? sequence + 1 : sequence,
+            (firstIsNewer ? firstState : secondState) with { MayBeOutdated = !areBothValid })
         {
-            AreBothValid = isFirstValid && isSecondValid,
             IsOneBad = IsBad(blocks, block: 0, isFirstValid) || IsBad(blocks, block: 1, isSecondValid),
         };
     }
@@ -140,6 +144,8 @@ internal sealed class StateSlots : IDisposable
         BinaryPrimitives.WriteUInt64LittleEndian(target[16..], state.Number);
         BinaryPrimitives.WriteUInt64LittleEndian(target[24..], state.Hash);
         BinaryPrimitives.WriteInt32LittleEndian(target[32..], state.Groups.Length);
+        var segment = state.Segment <= uint.MaxValue ? (uint)state.Segment : 0;
+        BinaryPrimitives.WriteUInt32LittleEndian(target[36..], segment);
         var at = GroupsOffset;
         foreach (var group in state.Groups)
         {
@@ -180,7 +186,10 @@ internal sealed class StateSlots : IDisposable
         state = new SlotState(
             BinaryPrimitives.ReadUInt64LittleEndian(source[16..]),
             BinaryPrimitives.ReadUInt64LittleEndian(source[24..]),
-            ReadGroups(source[GroupsOffset..end]));
+            ReadGroups(source[GroupsOffset..end]))
+        {
+            Segment = BinaryPrimitives.ReadUInt32LittleEndian(source[36..]),
+        };
         return true;
     }
 

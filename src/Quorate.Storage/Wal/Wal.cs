@@ -44,6 +44,7 @@ public sealed class Wal : IDisposable
         _postponed = log.Postponed;
         HasFrames = log.End.Number > 0;
         RecoveryFacts = log.Facts;
+        Gaps = log.Gaps;
         foreach (var group in log.Groups)
         {
             Add(group.Id, group.ToRecovered(), group.Table);
@@ -76,6 +77,9 @@ public sealed class Wal : IDisposable
     /// Whether a file may still hold data written before <see cref="BeginErasing"/>. Background thread only.
     /// </summary>
     internal bool IsErasing => _segments.IsErasing || _maker.HasUnfinishedFile;
+
+    /// <summary>The missing files that the operator has yet to acknowledge.</summary>
+    internal WalGaps Gaps { get; }
 
     /// <inheritdoc cref="LogSegments.HasLinkable"/>
     internal bool HasLinkableSegments => _segments.HasLinkable;
@@ -205,7 +209,7 @@ public sealed class Wal : IDisposable
         _outstanding = null;
         Volatile.Write(ref _writtenFrame, write.Plan.Header.Number);
         Volatile.Write(ref _writtenBytes, _writtenBytes + write.Bytes);
-        SealNeeded = write.Plan.Slot is null;
+        SealNeeded = write.Plan.Header is { IsSeal: false, Copy: FrameCopy.Only };
         if (_isFrameStalled)
         {
             _isFrameStalled = false;
@@ -355,6 +359,7 @@ public sealed class Wal : IDisposable
             Groups = [],
             Facts = [],
             Slots = StateSlots.Open(files, directory, identity),
+            Gaps = new WalGaps(files, directory),
             Live = [],
             Prepared = [],
             End = default,
@@ -425,6 +430,7 @@ public sealed class Wal : IDisposable
 
         var header = MakeHeader(doubled ? FrameCopy.FirstOfTwo : FrameCopy.Only, isSeal);
         PlaceEntries(batches, header);
+        var beginsSegment = header.Start == _segment.FirstFrame;
         _position += header.TotalSize;
         _end = new ChainEnd(header.Number, header.Hash());
         _parts.ForEach(static part => part.Log.OnFrameBuilt());
@@ -434,15 +440,15 @@ public sealed class Wal : IDisposable
             Parts = _parts,
 
             // Naming the frame in the slots file lets recovery detect its loss, but costs a second fsync. Ordinary
-            // writes therefore skip it.
-            Slot = doubled || isSeal ? _slots.Next(StateWithFrame()) : null,
+            // writes therefore skip it, except the first of a segment: nothing else proves that the file was in use.
+            Slot = doubled || isSeal || beginsSegment ? _slots.Next(StateWithFrame()) : null,
         };
         write = new DiskWrite(_segment.File, header.Start, _builder.Build(header))
         {
             HandOvers = HandOversOf(batches),
             Bytes = header.TotalSize,
             Records = header.Records,
-            BeginsSegment = header.Start == _segment.FirstFrame,
+            BeginsSegment = beginsSegment,
             Plan = _outstanding,
         };
         return true;
@@ -553,5 +559,8 @@ public sealed class Wal : IDisposable
     private SlotState StateWithFrame() => new(_end.Number, _end.Hash, [.. _groups.Select(log =>
         _parts.Find(part => part.Log == log) is { } part
             ? new GroupState(log.Id, part.Last, part.Part.HardState)
-            : new GroupState(log.Id, log.Store.Last, log.HardState))]);
+            : new GroupState(log.Id, log.Store.Last, log.HardState))])
+    {
+        Segment = Gaps.IdForSlot(_segment.Id),
+    };
 }

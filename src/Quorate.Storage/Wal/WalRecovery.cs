@@ -12,6 +12,8 @@ internal sealed class RecoveredLog
 
     public required StateSlots Slots { get; init; }
 
+    public required WalGaps Gaps { get; init; }
+
     /// <summary>The segments with frames, oldest first. Writing continues in the last.</summary>
     public required List<WalSegment> Live { get; init; }
 
@@ -37,8 +39,10 @@ internal sealed partial class WalRecovery(IFileSystem files, string directory, L
     private readonly List<StorageFact> _facts = [];
     private readonly List<WalSegment> _segments = [];
     private readonly List<string> _unfinished = [];
+    private readonly WalGaps _gaps = new(files, directory);
     private readonly uint _crcStart = identity.CrcStart();
 
+    private IReadOnlyList<string> _names = [];
     private WalReplay _replay = new();
     private StateSlots? _slots;
     private ChainEnd _end;
@@ -66,8 +70,8 @@ internal sealed partial class WalRecovery(IFileSystem files, string directory, L
     public void Read()
     {
         // The slots file names a frame that is known to be durable. Without it, a truncated log would go unnoticed.
-        var names = TakeInventory();
-        var hasSlots = names.Contains(StateSlots.Name);
+        TakeInventory();
+        var hasSlots = _names.Contains(StateSlots.Name);
         if (_segments.Count == 0 && !hasSlots)
         {
             // No log has been created yet.
@@ -89,6 +93,8 @@ internal sealed partial class WalRecovery(IFileSystem files, string directory, L
         var tail = FollowChain(_slots.Newest);
         RequireSkippedIsCovered(_slots.Newest);
         ValidateTail(tail, _slots.Newest);
+        _gaps.Read(_names, FindEnd(_slots.Newest));
+        _facts.AddRange(_gaps.Warnings.Select(static warning => new StorageFact.WalGap(warning)));
     }
 
     /// <summary>
@@ -99,6 +105,7 @@ internal sealed partial class WalRecovery(IFileSystem files, string directory, L
     {
         SyncLaterSegments();
         RemoveUnfinished();
+        _gaps.Update();
         var log = _slots is null ? null : Result(_slots, MakeDurable(_slots));
         _segments.Clear();
         _slots = null;
@@ -112,7 +119,7 @@ internal sealed partial class WalRecovery(IFileSystem files, string directory, L
     public LogRemains? ReadRemains(GroupId group)
     {
         using var slots = StateSlots.Open(files, directory, identity);
-        if (!slots.AreBothValid || !Array.Exists(slots.Newest.Groups, state => state.Group == group))
+        if (slots.Newest.MayBeOutdated || !Array.Exists(slots.Newest.Groups, state => state.Group == group))
         {
             return null;
         }
@@ -142,7 +149,8 @@ internal sealed partial class WalRecovery(IFileSystem files, string directory, L
         try
         {
             TakeInventory();
-            return FollowChain(slot).Kind == TailKind.Nothing && slot.Number == _end.Number;
+            return FollowChain(slot).Kind == TailKind.Nothing && slot.Number == _end.Number
+                && FindEnd(slot).Kind != WalEndKind.Gap;
         }
         catch (DamageException)
         {
@@ -150,11 +158,14 @@ internal sealed partial class WalRecovery(IFileSystem files, string directory, L
         }
     }
 
-    // Opens the segments, notes temporary and unknown files, and returns the names of all files.
-    private List<string> TakeInventory()
+    private WalEnd FindEnd(SlotState? slot) =>
+        _last is var (image, _) ? WalEnd.Of(_names, image.Segment.Id, _end.Number, slot) : default;
+
+    // Opens the segments, and notes temporary and unknown files.
+    private void TakeInventory()
     {
-        var names = files.List(directory).ToList();
-        foreach (var name in names)
+        _names = files.List(directory);
+        foreach (var name in _names)
         {
             var path = Path.Join(directory, name);
             if (name.EndsWith(AtomicFile.TempExtension, StringComparison.Ordinal))
@@ -165,14 +176,14 @@ internal sealed partial class WalRecovery(IFileSystem files, string directory, L
             {
                 _segments.Add(OpenSegment(path, id));
             }
-            else if (name != StateSlots.Name && !DamagedFiles.IsDamagedName(name) && !WalVolumes.IsIgnored(name))
+            else if (name != StateSlots.Name && !DamagedFiles.IsDamagedName(name) && !WalVolumes.IsIgnored(name)
+                && WalGaps.SegmentOf(name) is null)
             {
                 _facts.Add(new StorageFact.UnknownFile(path));
             }
         }
 
         _segments.Sort((left, right) => left.Id.CompareTo(right.Id));
-        return names;
     }
 
     private void RemoveUnfinished()
@@ -396,8 +407,15 @@ internal sealed partial class WalRecovery(IFileSystem files, string directory, L
     private DamageException MissingFrame(string proof)
     {
         var path = _segments.Count > 0 ? _segments[_current].File.Path : directory;
+        var what = $"batch {_end.Number + 1} is missing or damaged, but it was acknowledged: {proof}";
+        if (FindEnd(_slots?.Newest) is not { Kind: WalEndKind.Lost or WalEndKind.Gap, Segment: var missing })
+        {
+            return new DamageException(path, _position, what);
+        }
+
         return new DamageException(
-            path, _position, $"batch {_end.Number + 1} is missing or damaged, but it was acknowledged: {proof}");
+            path, _position, $"{what}, and WAL file {WalSegment.NameOf(missing)} is missing",
+            firstStep: "If that file was moved, or left out of a copy of this directory, put it back and start again.");
     }
 
     // Makes the recovered log durable by syncing its directory and rewriting its last frame. Having read the log is not
@@ -414,7 +432,8 @@ internal sealed partial class WalRecovery(IFileSystem files, string directory, L
         var writes = new RecoveryWrites();
         PlanRewrite(writes, image, frame);
         var groups = _replay.Groups.Select(static group => group.State);
-        writes.Add(slots.Next(new SlotState(_end.Number, _end.Hash, [.. groups])));
+        var segment = _gaps.IdForSlot(image.Segment.Id);
+        writes.Add(slots.Next(new SlotState(_end.Number, _end.Hash, [.. groups]) { Segment = segment }));
         var diskFull = writes.TryRun();
         if (diskFull is null)
         {
@@ -499,6 +518,7 @@ internal sealed partial class WalRecovery(IFileSystem files, string directory, L
             Groups = _replay.Groups,
             Facts = _facts,
             Slots = slots,
+            Gaps = _gaps,
             Live = live,
             Prepared = _segments.Skip(_current + 1).ToList(),
             End = _end,

@@ -31,6 +31,7 @@ import { onEvent } from './stream.js';
  * @property {boolean} [diskStalled]
  * @property {boolean} [identityConflict]
  * @property {boolean} [filesMissing]
+ * @property {string | null} [walGap]
  * @property {{id: string, cause: string, description: string}[]} [stalled]
  * @property {string} version
  * @property {string} clusterId

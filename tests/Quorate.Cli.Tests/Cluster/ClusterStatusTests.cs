@@ -238,6 +238,7 @@ public sealed class ClusterStatusTests : IAsyncLifetime
     [InlineData("\"storeMemoryBytes\":9,\"storeMemoryLimitBytes\":10", 1, 1, "90% of the memory")]
     [InlineData("\"diskHeadroomBytes\":1,\"diskSizeBytes\":10", 1, 1, "above its reserve")]
     [InlineData("\"certificates\":[{\"flag\":\"cert-file\",\"notAfter\":\"2020-01-01\"}]", 1, 1, "--cert-file")]
+    [InlineData("\"walGap\":\"A WAL file was missing.\"", 1, 1, "^degraded\nn1: A WAL file was missing")]
     [InlineData("\"noSpace\":true", 1, 1, "n1: the disk is full")]
     [InlineData("\"noSpace\":true", 2, 6, "^unwritable\n")]
     [InlineData("\"alarms\":[\"NOSPACE\"]", 3, 6, "^unwritable\nNOSPACE")]

@@ -235,6 +235,19 @@ public sealed class RecoveryPlanTests
     }
 
     [Fact]
+    public void Directory_that_started_without_a_WAL_file_does_not_count_toward_a_majority()
+    {
+        var own = new LeftDirectory(1).Puts(2).On(_files);
+        var other = new LeftDirectory(2).Puts(2);
+        Assert.True(Judge(own, other).HasMajority);
+
+        _files.Create($"/data/n1/wal/{9:x16}.wal.missing").Dispose();
+
+        Assert.False(Judge(own, other).HasMajority);
+        Assert.Contains(Judge(own, other).Doubts, doubt => doubt.StartsWith("a WAL file of /data/n1", Ordinal));
+    }
+
+    [Fact]
     public void Recovery_warns_that_directories_missing_a_committed_entry_may_be_old_copies()
     {
         var own = new LeftDirectory(1) { Commit = 3 }.Puts(2, 2);

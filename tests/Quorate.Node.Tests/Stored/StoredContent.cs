@@ -11,6 +11,8 @@ namespace Quorate.Node.Tests.Stored;
 /// </summary>
 internal static class StoredContent
 {
+    private const StringComparison Ordinal = StringComparison.Ordinal;
+
     public static readonly WalOptions Log = new() { SegmentBytes = 16 * 1024, SegmentsAhead = 1 };
 
     /// <summary>Copies a fixture's data directories to <c>/data</c>: the named one, or all if none is named.</summary>
@@ -48,6 +50,7 @@ internal static class StoredContent
             (node.Name, node.ClusterId, node.MemberId, node.DirectoryId),
             (identity.Name, $"{identity.Cluster:x32}", $"{identity.Member.Value:x16}", $"{identity.Directory:x32}"));
         Assert.Equal(EntryId.Zero, directory.LastHeld);
+        Assert.DoesNotContain(wal.RecoveryFacts, static fact => $"{fact}".Contains("may be lost", Ordinal));
 
         var (hardState, last) = (log.Recovered.HardState, log.Recovered.Mark);
         var vote = Array.Find(node.Members, member => member.Name == node.VotedFor)?.Id ?? $"{0:x16}";

@@ -12,6 +12,8 @@ public sealed class CoveredWalTests
     private const int CoveredKeys = 12;
     private const int Keys = 15;
 
+    private static readonly string WalFolder = Path.Join(Root, "wal");
+
     private readonly MemoryFileSystem _files = new();
     private readonly DamagedDisk _disk;
     private readonly Dictionary<string, byte[]> _earlier = [];
@@ -20,7 +22,7 @@ public sealed class CoveredWalTests
     {
         _disk = new DamagedDisk(_files);
         var node = new StoppedNode(_files, Root);
-        for (var key = 1; key <= Keys; key++)
+        for (var key = 1; key < Keys; key++)
         {
             node.Write(Put($"key{key}", $"<value {key}>"));
             if (key == 1)
@@ -33,7 +35,10 @@ public sealed class CoveredWalTests
             }
         }
 
-        node.Stop(seals: false);
+        // The last frame begins a file. The node dies before a slot names it, so it may be a torn write.
+        var slots = EarlierSlots.Read(_files, WalFolder);
+        node.Write(Put($"key{Keys}", $"<value {Keys}>")).Stop(seals: false);
+        EarlierSlots.Write(_files, WalFolder, slots);
     }
 
     private string[] WalFiles => [.. _disk.Paths.Where(static path => Path.GetExtension(path) == ".wal")];
@@ -119,9 +124,11 @@ public sealed class CoveredWalTests
     }
 
     [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public void Prepared_file_that_was_deleted_on_a_full_disk_is_not_a_loss(bool isStillFull)
+    [InlineData(true, true)]
+    [InlineData(true, false)]
+    [InlineData(false, true)]
+    [InlineData(false, false)]
+    public void Prepared_file_that_was_deleted_on_a_full_disk_is_not_a_loss(bool isStillFull, bool isEarlierRelease)
     {
         var prepared = WalFiles[^2];
         using (var directory = DataDirectory.Open(_files, Root))
@@ -132,10 +139,15 @@ public sealed class CoveredWalTests
             PumpWithLimit(wal, isStillFull ? 0 : null);
         }
 
+        if (isEarlierRelease)
+        {
+            EarlierSlots.Write(_files, WalFolder, EarlierSlots.Read(_files, WalFolder));
+        }
+
         var report = _disk.Salvage().Report;
 
         Assert.Equal((Keys, Keys, true), (Recover(_disk), report.Keys, report.Intact));
-        Assert.Equal(isStillFull, report.IsEndUnverified);
+        Assert.Equal(isStillFull && isEarlierRelease, report.IsEndUnverified);
     }
 
     [Fact]

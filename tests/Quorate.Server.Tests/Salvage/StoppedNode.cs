@@ -103,6 +103,7 @@ internal sealed class StoppedNode : IApplySink
         Term++;
         var batch = new WalBatch(GroupId.First);
         batch.Begin(new WriteId(Term << 32), new HardState(new Term(Term), new NodeId(1)));
+        batch.CommitHint = _last.Index;
         _vote = (Term, new NodeId(1));
         Pump();
         Assert.True(_wal.TryFrame([batch], out var write));

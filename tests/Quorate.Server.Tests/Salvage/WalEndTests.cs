@@ -11,17 +11,18 @@ public sealed class WalEndTests
     // Too large for the rest of a file that is in use, so it begins the next one.
     private const int LargeValueBytes = 12_000;
 
-    public static TheoryData<string, string, bool> Cases
+    public static TheoryData<string, string, bool, bool> Cases
     {
         get
         {
-            var cases = new TheoryData<string, string, bool>();
+            var cases = new TheoryData<string, string, bool, bool>();
             foreach (var lastFrame in (string[])["seal", "vote", "write"])
             {
                 foreach (var fault in (string[])["empty", "cut after its header", "zeros", "read error", "deleted"])
                 {
-                    cases.Add(lastFrame, fault, false);
-                    cases.Add(lastFrame, fault, true);
+                    cases.Add(lastFrame, fault, false, true);
+                    cases.Add(lastFrame, fault, true, true);
+                    cases.Add(lastFrame, fault, lastFrame == "seal", false);
                 }
             }
 
@@ -31,9 +32,10 @@ public sealed class WalEndTests
 
     [Theory]
     [MemberData(nameof(Cases))]
-    public void Loss_of_the_next_file_is_reported_as_a_gap(string lastFrame, string fault, bool hasCheckpoint)
+    public void Loss_of_the_next_file_is_reported_as_a_gap(
+        string lastFrame, string fault, bool hasCheckpoint, bool isEarlierRelease)
     {
-        var disk = Write(lastFrame, hasCheckpoint);
+        var disk = Write(lastFrame, hasCheckpoint, isEarlierRelease);
         var path = FileWith(disk, "new owner");
         var bytes = disk.Read(path);
         Assert.NotEqual(FileWith(disk, "old owner"), path);
@@ -50,7 +52,9 @@ public sealed class WalEndTests
         });
         var (report, history) = disk.Salvage();
 
-        Assert.EndsWith("may be lost", Assert.Single(report.Gaps).Split(':')[0], StringComparison.Ordinal);
+        // A current slot also shows that the first entry of that file is lost.
+        Assert.Equal(isEarlierRelease ? 1 : 2, report.Gaps.Count);
+        Assert.EndsWith("may be lost", report.Gaps[^1].Split(':')[0], StringComparison.Ordinal);
         Assert.Equal("owner", Text(Assert.Single(report.Uncertain).Key));
         Assert.Empty(Current(history));
     }
@@ -59,18 +63,50 @@ public sealed class WalEndTests
     [InlineData("seal")]
     [InlineData("vote")]
     [InlineData("write")]
-    public void End_is_unverified_if_all_later_files_are_deleted(string lastFrame)
+    public void End_of_an_earlier_release_is_unverified_if_all_later_files_are_deleted(string lastFrame)
     {
-        var disk = Write(lastFrame, hasCheckpoint: false);
-        var last = FileWith(disk, "old owner");
+        var disk = Write(lastFrame, hasCheckpoint: false, isEarlierRelease: true);
         Assert.False(disk.Salvage().Report.IsEndUnverified);
 
-        disk.Paths.Where(path => Path.GetExtension(path) == ".wal" && string.CompareOrdinal(path, last) > 0).ToList()
-            .ForEach(path => disk.Replace(path, null));
+        DeleteLaterFiles(disk);
         var report = disk.Salvage().Report;
 
         Assert.True(report.IsEndUnverified);
         Assert.Contains("cannot be verified", Assert.Single(report.Notes), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Loss_of_all_later_files_is_reported_as_a_gap()
+    {
+        var disk = Write("write", hasCheckpoint: false, isEarlierRelease: false);
+        var used = FileWith(disk, "new owner");
+
+        DeleteLaterFiles(disk);
+        var report = disk.Salvage().Report;
+
+        Assert.Contains(report.Damage, finding => finding.Path == used);
+        Assert.Contains(report.Gaps, static gap => gap.Contains("may be lost", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public void Gap_is_still_reported_after_a_startup_but_makes_no_key_uncertain()
+    {
+        var disk = Write("write", hasCheckpoint: false, isEarlierRelease: true);
+        var path = FileWith(disk, "new owner");
+        disk.Replace(path, null);
+        var files = new OverlayFileSystem(disk);
+        using (var directory = DataDirectory.Open(files, Root))
+        {
+            directory.OpenLog(new WalOptions()).Dispose();
+        }
+
+        var started = new DamagedDisk(files);
+        var report = started.Salvage().Report;
+
+        Assert.True(report is { Intact: false, Keys: 1, Uncertain: [] });
+        Assert.Contains($"delete {path}.missing", Assert.Single(report.Gaps), StringComparison.Ordinal);
+        started.Replace($"{path}.missing", null);
+        Assert.True(started.Salvage().Report.Intact);
     }
 
     // A value that fits in no prepared file makes the WAL delete those, and create a larger one.
@@ -117,7 +153,14 @@ public sealed class WalEndTests
     private static string FileWith(DamagedDisk disk, string text) => disk.Paths.Single(
         path => Path.GetExtension(path) == ".wal" && disk.Read(path).AsSpan().IndexOf(Bytes(text)) >= 0);
 
-    private static DamagedDisk Write(string lastFrame, bool hasCheckpoint)
+    private static void DeleteLaterFiles(DamagedDisk disk)
+    {
+        var last = FileWith(disk, "old owner");
+        disk.Paths.Where(path => Path.GetExtension(path) == ".wal" && string.CompareOrdinal(path, last) > 0).ToList()
+            .ForEach(path => disk.Replace(path, null));
+    }
+
+    private static DamagedDisk Write(string lastFrame, bool hasCheckpoint, bool isEarlierRelease)
     {
         var files = new MemoryFileSystem();
         var node = new StoppedNode(files, Root).Write(Put("owner", "old owner"));
@@ -135,7 +178,14 @@ public sealed class WalEndTests
             node.Vote();
         }
 
+        var wal = Path.Join(Root, "wal");
+        var slots = EarlierSlots.Read(files, wal);
         node.Write(Put("owner", "new owner".PadRight(LargeValueBytes))).Stop(seals: false);
+        if (isEarlierRelease)
+        {
+            EarlierSlots.Write(files, wal, slots);
+        }
+
         return new DamagedDisk(files);
     }
 }

@@ -19,8 +19,9 @@ public sealed class WalFixtureTests
         log.Begin(term: 1, vote: 2).Add(1, 1, payloadLength: 8).Write();
         log.Begin().Add(2, 1, payloadLength: 8).Write();
 
-        Demand(log.Disk, "wal-one-group-segment", "a doubled frame of one group, then a plain one", First, 2048);
-        Demand(log.Disk, "wal-one-group-slot", "the first frame of one group is durable", Slots, SlotBytes);
+        var segment = log.Disk.Content(First);
+        Demand(segment, "wal-one-group-segment", "a doubled frame of one group, then a plain one", 2048);
+        DemandSlot(log.Disk, "wal-one-group-slot", "the first frame of one group is durable");
     }
 
     [Fact]
@@ -40,8 +41,9 @@ public sealed class WalFixtureTests
         log.Begin(A, 1).Add(A, 1, 1, payloadLength: 8).Begin(B, 5, vote: 2).Add(B, 1, 5, payloadLength: 8).Write();
         log.Begin(A, 1).Add(A, 2, 1, payloadLength: 8).Write();
 
-        Demand(log.Disk, "wal-segment", "a doubled frame of two groups, then one of the first alone", First, 2560);
-        Demand(log.Disk, "wal-slot", "the first frame is durable", Slots, SlotBytes);
+        var segment = log.Disk.Content(First);
+        Demand(segment, "wal-segment", "a doubled frame of two groups, then one of the first alone", 2560);
+        DemandSlot(log.Disk, "wal-slot", "the first frame is durable");
     }
 
     [Fact]
@@ -89,9 +91,14 @@ public sealed class WalFixtureTests
         return disk;
     }
 
+    // The fixtures are slots of an earlier release. A current slot differs only in its segment id and its checksum.
+    private static void DemandSlot(CrashingFileSystem disk, string name, string about)
+    {
+        Assert.Equal([1, 0, 0, 0], disk.Content(Slots)[36..40]);
+        Demand(EarlierSlots.Read(disk, WalHarness.Directory), name, about, SlotBytes);
+    }
+
     private static void Demand(
-        CrashingFileSystem disk, string name, string about, string path, int bytes,
-        [CallerFilePath] string file = "") =>
-        HexFile.Demand(
-            name, about, disk.Content(path).AsSpan(0, bytes), Path.GetDirectoryName(Path.GetDirectoryName(file))!);
+        byte[] content, string name, string about, int bytes, [CallerFilePath] string file = "") =>
+        HexFile.Demand(name, about, content.AsSpan(0, bytes), Path.GetDirectoryName(Path.GetDirectoryName(file))!);
 }

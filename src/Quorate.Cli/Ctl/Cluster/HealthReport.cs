@@ -120,6 +120,7 @@ internal sealed class HealthReport
             (status.Trouble is [_, ..], status.Trouble ?? ""),
             (status.Alarms.Contains("CORRUPT"), "the CORRUPT alarm is raised; run `quorate alarm list`"),
             (status.Damaged is not null, "damaged files were found since startup; check the disk"),
+            (status.WalGap is not null, status.WalGap ?? ""),
             (status.NoSpace, "the disk is full"),
             (status.PutsStalled, "puts are waiting for a checkpoint that is not finishing; check the disk"),
             (status.Backup?.IsFailing == true, "backups are failing or overdue; run `quorate status` for the cause"),

@@ -53,6 +53,9 @@ internal sealed class DirectorySalvage
     /// <inheritdoc cref="WalSalvage.Notes"/>
     public IReadOnlyList<string> Notes => _log.Notes;
 
+    /// <inheritdoc cref="WalSalvage.EarlierGaps"/>
+    public IReadOnlyList<string> EarlierGaps => _log.EarlierGaps;
+
     /// <inheritdoc cref="WalSalvage.IsEndUnverified"/>
     public bool IsEndUnverified => _log.IsEndUnverified;
 

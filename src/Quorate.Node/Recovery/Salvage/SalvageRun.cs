@@ -12,6 +12,9 @@ internal sealed class SalvageRun : IDisposable
     private readonly SalvageSource _source;
     private readonly bool _isEndUnverified;
 
+    // These make no key uncertain, because the member has since served its state to clients.
+    private readonly IReadOnlyList<string> _earlierGaps;
+
     public SalvageRun(IFileSystem files, string path, int? generation)
     {
         _lock = Lock(files, path);
@@ -20,6 +23,7 @@ internal sealed class SalvageRun : IDisposable
             _source = SalvageSource.Open(files, path, generation);
             var salvage = new DirectorySalvage(_source);
             _isEndUnverified = salvage.IsEndUnverified;
+            _earlierGaps = salvage.EarlierGaps;
             State = salvage.Load();
             _notes.AddRange(salvage.Notes);
             if (salvage.HasTornTail)
@@ -44,7 +48,8 @@ internal sealed class SalvageRun : IDisposable
 
     public SalvageReport Report(string? backup, bool keepsUncertain) => new(
         _source.Directory, backup, State.Machine.CurrentRevision.Value, State.CountKeys(keepsUncertain),
-        _source.Files.Findings, State.Losses.Lost, State.Losses.Gaps, State.Losses.Uncertain, _notes)
+        _source.Files.Findings, State.Losses.Lost, [.. _earlierGaps, .. State.Losses.Gaps], State.Losses.Uncertain,
+        _notes)
     {
         IsEndUnverified = _isEndUnverified,
     };

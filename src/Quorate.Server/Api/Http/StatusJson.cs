@@ -88,6 +88,7 @@ internal sealed class StatusJson
     public IEnumerable<StalledJson> Stalled => _status.Stalls.Members.Select(
         one => new StalledJson(NameOf(one.Id), $"{one.Cause}".ToLowerInvariant(), one.Description));
     public bool FilesMissing => _status.MissingPath is not null;
+    public string? WalGap => _status.WalGap is { } warning ? $"{warning}." : null;
     public bool IdentityConflict => _status.Conflict is not null;
     public bool Corrupt => _status.IsCorrupt;
     public bool InsecureAdmin { get; }
@@ -118,7 +119,7 @@ internal sealed class StatusJson
     public IEnumerable<string> Warnings => new[]
     {
         MemoryWarning(), PutsStalled ? WriteThrottle.StallWarning : null, RoundTripWarning(),
-        BackupStatusJson.WarningOf(_services.Backups), AuditWarning(),
+        BackupStatusJson.WarningOf(_services.Backups), AuditWarning(), WalGap,
     }.OfType<string>().Concat(_security?.Warnings ?? []);
 
     private string NameOf(NodeId id) => LeaderInfo.NameOf(_status, id);

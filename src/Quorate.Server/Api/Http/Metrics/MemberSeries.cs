@@ -72,6 +72,9 @@ internal static class MemberSeries
             "quorate_storage_files_missing", "1 if the data directory or the WAL was deleted or replaced.",
             status.MissingPath is not null);
         page.Gauge(
+            "quorate_storage_wal_gap", "1 if a startup found a WAL file missing, until the warning is cleared.",
+            status.WalGap is not null);
+        page.Gauge(
             "quorate_raft_quorum_stalled", "1 if the leader cannot replicate new entries to a quorum.",
             status.Stalls.BlocksQuorum);
         foreach (var member in status.Stalls.Members)

@@ -24,10 +24,12 @@ export function alarmNotices(cluster) {
         h('p', {}, 'Check that disk. Until it responds, the member sends its clients to the others.')),
       status?.damaged && notice('warn', `${label} has found ${plural(status.damaged.files, 'damaged file')}`,
         h('p', {}, `Check its disk. The latest was ${status.damaged.latest}.`)),
+      status?.walGap && notice('warn', `${label} may have lost writes`, h('p', {}, status.walGap)),
     ]),
     self.filesMissing && notice('danger', `The files of ${self.me.id} are gone`,
       h('p', {}, sentence(self.trouble ?? ''))),
-    self.warnings.map((warning) => notice('warn', `Warning from ${self.me.id}`, h('p', {}, sentence(warning)))),
+    self.warnings.filter((warning) => warning !== self.walGap)
+      .map((warning) => notice('warn', `Warning from ${self.me.id}`, h('p', {}, sentence(warning)))),
   ];
 }
 
