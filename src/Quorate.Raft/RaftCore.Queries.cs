@@ -12,6 +12,9 @@ public sealed partial class RaftCore
     /// <summary>The highest index known to be committed.</summary>
     public LogIndex Commit => _commit;
 
+    /// <summary>The highest index that is both committed and durable on this member's own disk.</summary>
+    internal LogIndex DurableCommit => LogIndex.Min(_commit, _writes.Persisted);
+
     /// <summary>The highest index that the node has reported as applied.</summary>
     public LogIndex AppliedIndex => _applied;
 

@@ -176,7 +176,7 @@ public sealed partial class RaftCore
     private EntryRange EntriesToApply()
     {
         var first = _handedToApply.Next;
-        var last = LogIndex.Min(_commit, _writes.Persisted);
+        var last = DurableCommit;
         return last < first || _install is not null || _writes.IsInstalling
             ? EntryRange.Empty
             : new EntryRange(first, _log.LastWithin(first, _options.CommittedBytesMax, last));

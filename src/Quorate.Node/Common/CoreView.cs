@@ -14,6 +14,9 @@ internal readonly struct CoreView(RaftCore core)
     /// <inheritdoc cref="RaftCore.Commit"/>
     public LogIndex Commit => core.Commit;
 
+    /// <inheritdoc cref="RaftCore.DurableCommit"/>
+    public LogIndex DurableCommit => core.DurableCommit;
+
     /// <inheritdoc cref="RaftCore.AppliedIndex"/>
     public LogIndex AppliedIndex => core.AppliedIndex;
 

@@ -50,6 +50,11 @@ internal sealed class ReadyExecutor
     {
         Report(ready.Facts);
         _entries.MakeCoreEntries();
+        if (_core.Leader == _context.Self)
+        {
+            _link.ReportCommitted(new EntryId(_core.Term, _core.DurableCommit));
+        }
+
         foreach (var append in ready.Appends)
         {
             Appends.Send(append);

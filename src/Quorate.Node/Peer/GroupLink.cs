@@ -14,6 +14,7 @@ public sealed class GroupLink
     private readonly PeerHub _hub;
     private readonly GroupId _group;
     private readonly NodeId _self;
+    private EntryId _committed;
 
     internal GroupLink(PeerHub hub, GroupId group, NodeId self)
     {
@@ -59,16 +60,28 @@ public sealed class GroupLink
     internal bool NeedsSmallFrames(ClusterConfig config) =>
         Array.Exists([.. config.Voters, .. config.OutgoingVoters, .. config.Learners], _hub.NeedsSmallFrames);
 
+    /// <summary>Sets what the <see cref="CommitReport"/> before the next messages to each peer contains.</summary>
+    internal void ReportCommitted(EntryId committed)
+    {
+        if (committed != _committed)
+        {
+            _hub.Promise(new Promise(_group, committed));
+            _committed = committed;
+        }
+    }
+
     /// <summary>Buffers a message until the end of the node loop iteration.</summary>
     public bool Send(Message message)
     {
         _hub.Promise(_group, message);
-        return Observe(message, _hub.OutputOf(message.To) is { } output && output.Add(_group, message));
+        return Observe(message, _hub.OutputOf(message.To) is { } output && output.Add(_group, message, _committed));
     }
 
     /// <summary>Buffers an append, with its entry records in log format.</summary>
     public bool SendAppend(in AppendToSend append, IReadOnlyList<ReadOnlyMemory<byte>> records) =>
-        Observe(append, _hub.OutputOf(append.To) is { } output && output.AddAppend(_group, _self, append, records));
+        Observe(
+            append,
+            _hub.OutputOf(append.To) is { } output && output.AddAppend(_group, _self, append, records, _committed));
 
     /// <summary>
     /// Sends forwarded proposals immediately, after the messages buffered for the same peer. Returns false if the

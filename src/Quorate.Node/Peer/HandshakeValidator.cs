@@ -59,16 +59,22 @@ internal static class HandshakeValidator
         {
             Succession.Undecided => Reject(
                 RefusedBecause.EarlierProcess, $"{own} is still connected to an earlier process of {other}"),
+            Succession.NotAtAddress => Reject(
+                RefusedBecause.EarlierProcess,
+                $"\"{own.Name}\" does not find this process at the peer URL of \"{other.Name}\", where an earlier one "
+                + "seems to be paused. If that one is the member, resume it and stop this one. Otherwise stop it, and "
+                + "make the URL lead to this one"),
             Succession.Twin => Reject(
                 RefusedBecause.Twin,
                 $"two processes have run as \"{other.Name}\" on copies of the same data directory. \"{own.Name}\" "
                 + $"rejects the one with boot id {other.BootNonce:x16}, seen at {remote}, whose status then reports "
                 + "\"twin\". Stop that one if the other is ready. If neither is, restart the one that served clients "
-                + "last, and keep both directories. To clone a cluster, restore a backup"),
+                + "last, and keep both directories. If that one is lost, replace the member. To clone a cluster, "
+                + "restore a backup"),
             _ => null,
         };
 
-    /// <summary>Creates the rejection with which a twin keeps out all peers but the one that rejected it.</summary>
+    /// <summary>Creates the rejection with which a twin keeps out its peers.</summary>
     public static HandshakeRejection RejectAsTwin(PeerHello own, NodeId rejectedBy) => Reject(
         RefusedBecause.EarlierProcess,
         $"the process that responds as \"{own.Name}\" was rejected as a twin by member {rejectedBy}");

@@ -21,4 +21,9 @@ public interface IPeerConnectionHandler
     /// already logged the cause.
     /// </summary>
     internal void TlsFailed(string why) => Closed(refused: false, why);
+
+    /// <summary>Called when the dialed address has accepted the connection, before any TLS handshake.</summary>
+    internal void Reached()
+    {
+    }
 }

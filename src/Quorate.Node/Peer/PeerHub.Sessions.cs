@@ -28,14 +28,14 @@ public sealed partial class PeerHub
         var known = _options.KnownDirectory(hello.Member);
         HandshakeRejection? rejection;
         PeerSession[] others = [];
+        var succession = Succession.Accepted;
         lock (_gate)
         {
             var link = Find(hello.Member);
             rejection = HandshakeValidator.Check(
                 own, hello, known ?? link?.FirstDirectoryId, _removed.Contains(hello.Member));
-            if (rejection is null && _twin is { } twin && !twin.CameFrom(hello))
+            if (rejection is null && _twin is { } twin)
             {
-                // The caller may be another copy, or a peer that has never seen the other process.
                 rejection = HandshakeValidator.RejectAsTwin(own, twin.By);
             }
 
@@ -44,8 +44,14 @@ public sealed partial class PeerHub
                 // Another process of this member may still be connected: its predecessor, or a duplicate.
                 others = [.. link.WithOtherProcess(hello)];
                 var active = Array.Find(others, other => other.SilentTicks < _options.SuccessionTicks);
-                var succession = link.Arbiter.Check(hello, session.Url, active, link.Info);
+                var isSilent = others.Length > 0 || (link.HasSilentProcess && link.IsOtherProcess(hello));
+                succession = link.Arbiter.Check(hello, session.Url, active, isSilent, link.Info);
                 rejection = HandshakeValidator.CheckSuccession(own, hello, session.Remote, succession);
+                if (succession == Succession.NotAtAddress)
+                {
+                    // The next dial shows which of the two processes holds the member's address.
+                    link.Redial.Reset();
+                }
             }
 
             if (rejection is null && link is null && _links.Length >= _options.PeersMax)
@@ -61,7 +67,11 @@ public sealed partial class PeerHub
             {
                 other.End("replaced by a connection from a new process of that member");
             }
-            else if (rejection is { Because: RefusedBecause.EarlierProcess })
+            else if (succession == Succession.NotAtAddress)
+            {
+                other.End("it does not respond, and another process of that member is calling");
+            }
+            else if (succession == Succession.Undecided)
             {
                 // An echo proves that the connected process is still running beside the new one.
                 other.TrySend(RoundTripProbe.Challenge(hello.BootNonce).ToFrame());
@@ -119,10 +129,21 @@ public sealed partial class PeerHub
     /// Rejects a peer that has lost acknowledged writes. <c>known</c> holds the terms and log indexes that the peer had
     /// reported as durable before we sent our Hello. <c>reported</c> holds those that it reports now.
     /// </summary>
-    internal HandshakeRejection? CheckPromises(PeerSession session, Promise[] known, Promise[] reported) =>
-        session.Hello is { Damaged: false } hello && Promises.FindBroken(known, reported) is not null
-            ? HandshakeValidator.RejectWentBack(hello)
-            : null;
+    internal HandshakeRejection? CheckPromises(PeerSession session, Promise[] known, Promise[] reported)
+    {
+        var hello = session.Hello!;
+        lock (_gate)
+        {
+            // Only a process's own later messages can overtake its Accept. What another one has reported counts too.
+            if (Find(hello.Member) is { } link && link.IsOtherProcess(hello))
+            {
+                known = link.Promises.ToArray();
+            }
+        }
+
+        var hasLostWrites = !hello.Damaged && Promises.FindBroken(known, reported) is not null;
+        return hasLostWrites ? HandshakeValidator.RejectWentBack(hello) : null;
+    }
 
     /// <summary>Builds our Hello for a session, including the identity that we expect from the peer.</summary>
     internal PeerHello HelloFor(PeerSession session)
@@ -155,23 +176,30 @@ public sealed partial class PeerHub
             rejection is null ? hello : null, IsOtherProtocol: rejection is not null, rejection?.Words ?? ""));
     }
 
-    /// <summary>Called when both sides have accepted the handshake.</summary>
-    internal void OnUp(PeerSession session)
+    /// <summary>
+    /// Called when both sides have accepted the handshake. Returns false if another process of the same member has
+    /// connected during it.
+    /// </summary>
+    internal bool TryRegister(PeerSession session)
     {
         var hello = session.Hello!;
         PeerSession? older;
         bool isNews;
         bool comparesTiming;
-        bool isReadmitted;
         lock (_gate)
         {
             if (!_sessions.Contains(session))
             {
                 // Another thread has closed the session meanwhile.
-                return;
+                return true;
             }
 
             var link = FindOrAdd(hello.Member);
+            if (link.WithOtherProcess(hello).Any())
+            {
+                return false;
+            }
+
             isNews = !link.IsUp;
             older = link.Enter(session, hello);
             session.PeerPromises = link.Promises;
@@ -182,27 +210,16 @@ public sealed partial class PeerHub
             comparesTiming = !link.TimingWasCompared;
             link.TimingWasCompared = true;
             _rejections.Forget(hello.Member);
-            isReadmitted = !session.IsDialed && _twin is { } twin && twin.CameFrom(hello);
-            if (isReadmitted)
-            {
-                _twin = null;
-                _rejections.Forget(_options.Self);
-            }
-
             if (isNews)
             {
                 _linkEvents.AddUp(hello.Member, hello);
             }
         }
 
-        if (isReadmitted)
-        {
-            _logger.TwinReadmitted(hello.Name);
-        }
-
         older?.End("replaced by a newer connection");
         LogUp(session, hello, isNews, comparesTiming);
         _linkEvents.Deliver(Sink);
+        return true;
     }
 
     /// <summary>Called when a session has closed.</summary>
@@ -224,8 +241,11 @@ public sealed partial class PeerHub
                 isNews = Unlink(link, session, wasUp, isDialRefused);
                 if (isUnreached)
                 {
-                    link.FailedDial =
-                        new PeerAway(link.Id, Refused: null, IsByPeer: false) { TlsError = session.TlsError };
+                    link.FailedDial = new PeerAway(link.Id, Refused: null, IsByPeer: false)
+                    {
+                        Message = session.Unsettled,
+                        TlsError = session.TlsError,
+                    };
                 }
             }
         }
@@ -287,11 +307,11 @@ public sealed partial class PeerHub
                 break;
 
             // A twin is a second running process with the same member identity. The peer may restart and forget this
-            // process, so it must stay away by itself until that peer dials it. Only a peer that we have dialed is
-            // believed, because a caller may be a copy too.
+            // process, so it must stay away by itself. Only a peer that we have dialed is believed, because a caller
+            // may be a copy too.
             case RefusedBecause.Twin when byPeer && session.IsDialed:
                 var conflict = new IdentityConflict("twin", $"this process was rejected: {rejection.Words}");
-                _twin = new TwinRejection(session.Dialed, session.Url, conflict);
+                _twin = new TwinRejection(session.Dialed, conflict);
                 EndSessions("this process was rejected as a twin");
                 break;
             case RefusedBecause.Twin when isNews && !byPeer:
@@ -436,11 +456,21 @@ public sealed partial class PeerHub
         }
 
         var isLoss = wasLinked && !link.IsUp;
+        var isAtRecordedUrl = link.Info?.PeerUrls.Contains(session.Url) is true;
+        if (isLoss)
+        {
+            link.HasSilentProcess = session.SilentTicks >= _options.SuccessionTicks;
+        }
+        else if (isAtRecordedUrl && !session.IsUnanswered)
+        {
+            link.HasSilentProcess = false;
+        }
+
         if (isLoss)
         {
             _linkEvents.AddDown(link.Id, rejected: false);
         }
-        else if (isDialRefused && !link.IsUp && link.MayReportExit && link.Info?.PeerUrls.Contains(session.Url) is true)
+        else if (isDialRefused && !link.IsUp && link.MayReportExit && isAtRecordedUrl)
         {
             // A refused connection means that the host is up but the peer's process has exited. Report the exit only
             // once per disconnection, and only if the refusal came from one of the member's configured addresses.

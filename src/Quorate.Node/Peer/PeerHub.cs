@@ -36,7 +36,7 @@ public sealed partial class PeerHub
     private long _ticks;
     private ulong _twinReported;
 
-    // Set while this process is rejected as a twin. It then dials no peer, and accepts only the one that rejected it.
+    // Set once this process is rejected as a twin. It then neither dials nor accepts a peer until it is restarted.
     private volatile TwinRejection? _twin;
 
     /// <summary>Creates an instance, which accepts no connections until <see cref="Listen"/> is called.</summary>
@@ -473,9 +473,12 @@ public sealed partial class PeerHub
     {
         if (Promises.Of(message) is { } durable)
         {
-            _own.Note(new Promise(group, durable));
+            Promise(new Promise(group, durable));
         }
     }
+
+    /// <summary>Records a term and index that this node is about to report as durable.</summary>
+    internal void Promise(in Promise promise) => _own.Note(promise);
 
     internal PeerOutput? OutputOf(NodeId to)
     {
@@ -555,9 +558,5 @@ public sealed partial class PeerHub
         return link;
     }
 
-    private sealed record TwinRejection(NodeId By, string DialedUrl, IdentityConflict Conflict)
-    {
-        // A copy of the rejecting peer has its member id, but advertises another URL.
-        public bool CameFrom(PeerHello peer) => peer.Member == By && peer.PeerUrls.Contains(DialedUrl);
-    }
+    private sealed record TwinRejection(NodeId By, IdentityConflict Conflict);
 }

@@ -94,6 +94,12 @@ internal sealed class PeerLink(NodeId id, PeerOutput output, RedialTimer redial,
     /// </summary>
     public bool MayReportExit { get; set; }
 
+    /// <summary>
+    /// Whether the process that was connected last may be paused: it fell silent, and since then the member's address
+    /// has done nothing but accept connections.
+    /// </summary>
+    public bool HasSilentProcess { get; set; }
+
     public bool IsUp => _current is not null;
 
     /// <summary>The connection that we send data on; null if the peer is not connected.</summary>
@@ -147,6 +153,9 @@ internal sealed class PeerLink(NodeId id, PeerOutput output, RedialTimer redial,
 
     public void Dial(PeerSession session) => Dialed = session;
 
+    /// <summary>Whether a Hello comes from another process than the one that was connected last.</summary>
+    public bool IsOtherProcess(PeerHello hello) => hello.BootNonce != _lastBootNonce;
+
     /// <summary>The peer's open sessions that belong to a different process than the sender of this Hello.</summary>
     public IEnumerable<PeerSession> WithOtherProcess(PeerHello hello) =>
         new[] { Dialed, Accepted }.OfType<PeerSession>().Where(session =>
@@ -161,11 +170,12 @@ internal sealed class PeerLink(NodeId id, PeerOutput output, RedialTimer redial,
         NeedsSmallFrames = !hello.AcceptsLargeFrames;
         Build = hello.Build;
         FirstDirectoryId ??= hello.DirectoryId;
+        HasSilentProcess = false;
 
         // Reset the reconnect backoff if the peer has restarted. We detect a peer's exit when reconnecting to it is
         // refused. If this peer later exits as the leader, a long backoff would delay that detection, and thus the
         // election.
-        if (hello.BootNonce != _lastBootNonce)
+        if (IsOtherProcess(hello))
         {
             _lastBootNonce = hello.BootNonce;
             Redial.Reset();

@@ -65,8 +65,5 @@ internal static partial class PeerLog
     [LoggerMessage(1215, LogLevel.Warning, "Rejecting client requests: {Why}.")]
     public static partial void ForeignCallsBegan(this ILogger logger, string why);
 
-    [LoggerMessage(
-        1216, LogLevel.Information,
-        "Peer \"{Peer}\" no longer rejects this process as a twin. Rejoining the cluster.")]
-    public static partial void TwinReadmitted(this ILogger logger, string peer);
+    // Id 1216 is retired.
 }

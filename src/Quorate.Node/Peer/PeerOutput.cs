@@ -33,11 +33,13 @@ internal sealed class PeerOutput(int turnBytesMax, PeerFigures metrics)
         }
     }
 
-    public bool Add(GroupId group, Message message)
+    /// <summary>Buffers a message, after a <see cref="CommitReport"/> if <c>committed</c> has changed.</summary>
+    public bool Add(GroupId group, Message message, EntryId committed)
     {
         lock (_gate)
         {
             var lane = LaneOf(message);
+            lane.Report(new Promise(group, committed));
 
             // On the control connection, this heartbeat can arrive before the appends that it names as sent.
             if (lane == _control && message is Message.HeartbeatRequest beat && beat.Sent > beat.Commit)
@@ -49,11 +51,14 @@ internal sealed class PeerOutput(int turnBytesMax, PeerFigures metrics)
         }
     }
 
+    /// <summary>Buffers an append, after a <see cref="CommitReport"/> if <c>committed</c> has changed.</summary>
     public bool AddAppend(
-        GroupId group, NodeId from, in AppendToSend append, IReadOnlyList<ReadOnlyMemory<byte>> records)
+        GroupId group, NodeId from, in AppendToSend append, IReadOnlyList<ReadOnlyMemory<byte>> records,
+        EntryId committed)
     {
         lock (_gate)
         {
+            _data.Report(new Promise(group, committed));
             var buffer = _data.BufferOf(group);
             if (!_data.HasSpace())
             {
@@ -209,6 +214,7 @@ internal sealed class PeerOutput(int turnBytesMax, PeerFigures metrics)
     {
         private readonly PeerBuffer _buffer = new();
         private int _frames;
+        private Promise _reported;
 
         public PeerSession? Session { get; private set; }
 
@@ -219,7 +225,18 @@ internal sealed class PeerOutput(int turnBytesMax, PeerFigures metrics)
                 metrics.OutboundDropped(_frames);
                 _buffer.Clear();
                 _frames = 0;
+                _reported = default;
                 Session = session;
+            }
+        }
+
+        public void Report(in Promise promise)
+        {
+            if (promise.Durable != default && promise != _reported && Session is not null)
+            {
+                CommitReport.Write(_buffer, promise);
+                _frames++;
+                _reported = promise;
             }
         }
 
@@ -241,6 +258,11 @@ internal sealed class PeerOutput(int turnBytesMax, PeerFigures metrics)
         {
             var isSent = _frames == 0 || SendAndClear(_buffer, _frames, isRequest: false);
             _frames = 0;
+            if (!isSent)
+            {
+                _reported = default;
+            }
+
             return isSent;
         }
 

@@ -11,16 +11,14 @@ namespace Quorate.Node;
 /// Handler calls never overlap, but <c>Tick</c> and <c>TrySend</c> are called from other threads. The transport, the
 /// received data or the hub may close the session; the first to do so determines the reason.
 /// </remarks>
-internal sealed class PeerSession : IPeerConnectionHandler
+internal sealed partial class PeerSession : IPeerConnectionHandler
 {
-    // A busy process delays probes too, so only a run of very slow ones indicates distance.
-    private const int SlowProbeMs = 15, SlowProbesMin = 4;
-
     private readonly PeerHub _hub;
     private readonly PeerHubOptions _options;
     private readonly Lock _gate = new();
     private volatile IPeerConnection? _connection;
     private volatile Phase _phase;
+    private volatile bool _isReached;
     private volatile bool _hasReceived;
     private volatile bool _hasSent;
     private volatile bool _hasEchoed;
@@ -75,6 +73,9 @@ internal sealed class PeerSession : IPeerConnectionHandler
     /// <summary>Whether either side rejected the handshake for a reason that is not temporary.</summary>
     public bool WasRejected { get; private set; }
 
+    /// <summary>Why the handshake must wait until it is settled which of two processes is the member.</summary>
+    public string? Unsettled { get; private set; }
+
     /// <summary>Why the dial failed in TLS; null if it did not.</summary>
     public string? TlsError { get; private set; }
 
@@ -85,6 +86,12 @@ internal sealed class PeerSession : IPeerConnectionHandler
 
     /// <summary>Ticks since data was last received.</summary>
     public int SilentTicks => _hasReceived ? 0 : _ticksSinceReceive;
+
+    /// <summary>
+    /// Whether the dialed address accepted the connection and then sent nothing, as that of a paused process does.
+    /// </summary>
+    public bool IsUnanswered =>
+        _isReached && Hello is null && _dialTicks + _ticksSinceReceive >= _options.SuccessionTicks;
 
     /// <summary>
     /// Tracks the terms and log indexes that the peer reports as durable. Set once the handshake has succeeded.
@@ -124,8 +131,12 @@ internal sealed class PeerSession : IPeerConnectionHandler
         new(hub, options, NodeId.None, "") { _connection = connection, _phase = Phase.AwaitingHello };
 
     /// <inheritdoc/>
+    public void Reached() => _isReached = true;
+
+    /// <inheritdoc/>
     public void Connected(IPeerConnection connection)
     {
+        Reached();
         _connection = connection;
         if (TryEnter(Phase.AwaitingHello))
         {
@@ -254,33 +265,6 @@ internal sealed class PeerSession : IPeerConnectionHandler
         }
     }
 
-    private void SendKeepAlives()
-    {
-        if (UpTicks % _options.KeepAliveTicks == 0)
-        {
-            SendClock();
-            if (_options.Stopwatch is { } time)
-            {
-                TrySend(new RoundTripProbe(IsEcho: false, time.GetTimestamp()).ToFrame());
-            }
-        }
-
-        // Without a clock, nothing is sent above. An empty frame then keeps the peer from timing out.
-        if (!_hasSent && _ticksSinceSend >= _options.KeepAliveTicks)
-        {
-            SendEmptyFrame(PeerFrameKind.KeepAlive);
-            _ticksSinceSend = 0;
-        }
-    }
-
-    private void SendClock()
-    {
-        if (!HasControlSession && _options.ClusterClock?.CreateReport() is { } report)
-        {
-            TrySend(report.ToFrame());
-        }
-    }
-
     private void OnFrame(PeerFrameKind kind, ReadOnlySpan<byte> body)
     {
         switch (_phase)
@@ -375,7 +359,10 @@ internal sealed class PeerSession : IPeerConnectionHandler
             // Report our clock's time before sending any Raft message. The peer then already knows our time when one of
             // those messages tells it who the leader is.
             SendClock();
-            _hub.OnUp(this);
+            if (!_hub.TryRegister(this))
+            {
+                End("another process of that member has connected meanwhile");
+            }
         }
     }
 
@@ -394,14 +381,8 @@ internal sealed class PeerSession : IPeerConnectionHandler
     {
         switch (kind)
         {
-            // A keep-alive may carry a probe or a clock report. Any other has done its job by arriving.
-            case PeerFrameKind.KeepAlive when RoundTripProbe.TryRead(body, out var probe):
-                OnProbe(probe);
-                break;
-            case PeerFrameKind.KeepAlive when ClockReport.TryRead(body, out var report):
-                _options.ClusterClock?.OnReport(Hello!.Member, report);
-                break;
             case PeerFrameKind.KeepAlive:
+                OnKeepAlive(body);
                 break;
             case PeerFrameKind.FrameRefused:
                 OnFrameRejected(body);
@@ -415,27 +396,6 @@ internal sealed class PeerSession : IPeerConnectionHandler
             default:
                 OnFrameOfGroup(kind, body);
                 break;
-        }
-    }
-
-    // Echoes a peer's round-trip probe, or records the round-trip time when ours is echoed. Only one echo is sent per
-    // tick, so a hung member that no longer ticks goes silent, and its peers' connections to it time out.
-    private void OnProbe(RoundTripProbe probe)
-    {
-        if (!probe.IsEcho && !_hasEchoed)
-        {
-            _hasEchoed = true;
-            TrySend((probe with { IsEcho = true }).ToFrame());
-        }
-        else if (probe is { IsEcho: true, IsChallenge: true })
-        {
-            // A challenge tests whether this peer still runs while another process claims to be the same member.
-            _hub.OnChallengeEchoed(this, probe);
-        }
-        else if (probe.IsEcho && _options.Stopwatch?.GetElapsedTime(probe.Timestamp) is { Ticks: >= 0 } elapsed)
-        {
-            _slowProbes = elapsed.TotalMilliseconds < SlowProbeMs ? 0 : Math.Min(_slowProbes + 1, SlowProbesMin);
-            Figures?.ProbeEchoed(elapsed);
         }
     }
 
@@ -502,6 +462,7 @@ internal sealed class PeerSession : IPeerConnectionHandler
     private void EndForRejection(HandshakeRejection rejection, bool byPeer)
     {
         WasRejected = !rejection.IsTransient;
+        Unsettled = rejection.Because == RefusedBecause.EarlierProcess ? rejection.Words : null;
         _hub.OnRejected(this, rejection, byPeer);
 
         // OnRejected logs a lasting rejection. The text of any other, and an inquiry's result, come from this reason.
@@ -518,16 +479,6 @@ internal sealed class PeerSession : IPeerConnectionHandler
         _earlierPromises = _hub.PromisesOf(IsDialed ? Dialed : Hello!.Member);
         var buffer = new PeerBuffer();
         _hub.HelloFor(this).Write(buffer);
-        TrySend(buffer.Written);
-    }
-
-    private void SendEmptyFrame(PeerFrameKind kind)
-    {
-        var buffer = new PeerBuffer();
-        var start = PeerFrame.Begin(buffer, kind);
-        Invariant.Holds(
-            PeerFrame.End(buffer, start),
-            $"an empty {kind} frame exceeds the frame limit of {PeerFrame.BodyBytesMax} bytes");
         TrySend(buffer.Written);
     }
 

@@ -9,6 +9,9 @@ internal enum Succession
     /// <summary>Another process is connected, and it is not known yet whether that one is still running.</summary>
     Undecided,
 
+    /// <summary>It advertises the member's address, but a process that has fallen silent may still hold that.</summary>
+    NotAtAddress,
+
     /// <summary>It has run at the same time as the process that was accepted.</summary>
     Twin,
 }
@@ -27,18 +30,24 @@ internal sealed class ProcessArbiter
     /// <param name="hello">The connecting process's Hello.</param>
     /// <param name="dialedUrl">The URL at which we reached that process; empty if it dialed us.</param>
     /// <param name="connected">A session on which another process of that member has recently sent data.</param>
+    /// <param name="hasSilent">Whether another process has fallen silent without closing its connections.</param>
     /// <param name="member">The member's entry in the configuration.</param>
-    public Succession Check(PeerHello hello, string dialedUrl, PeerSession? connected, MemberInfo? member)
+    public Succession Check(
+        PeerHello hello, string dialedUrl, PeerSession? connected, bool hasSilent, MemberInfo? member)
     {
         // A rival is a process that called while another was connected. It overlaps if the connected one has since
         // answered a challenge, so both were running. Only the preferred one of the two may stay.
         var rival = _rivals.Find(known => known.BootNonce == hello.BootNonce);
-
-        // The process that we chose may have been the stale one. Once it is gone, the member's address decides.
-        var isReadmitted = connected is null && IsRecorded(dialedUrl);
-        if (rival is { Overlaps: true, IsPreferred: false } && !isReadmitted)
+        if (rival is { Overlaps: true, IsPreferred: false })
         {
             return Succession.Twin;
+        }
+
+        // A restarted or moved member is found at the address that it advertises. A copy of a paused one is not.
+        var claimsAddress = hello.PeerUrls.Any(IsRecorded);
+        if (connected is null && hasSilent && claimsAddress && !IsRecorded(dialedUrl))
+        {
+            return Succession.NotAtAddress;
         }
 
         if (connected is null || rival is { Overlaps: true })
@@ -50,7 +59,7 @@ internal sealed class ProcessArbiter
         if (rival is null)
         {
             // The connected process may have acknowledged writes, so it yields only if it is at the wrong address.
-            var isPreferred = hello.PeerUrls.Any(IsRecorded) && !connected.Hello!.PeerUrls.Any(IsRecorded);
+            var isPreferred = claimsAddress && !connected.Hello!.PeerUrls.Any(IsRecorded);
             _rivals.Add(new Rival(hello.BootNonce, isPreferred));
             _rivals.RemoveRange(0, Math.Max(0, _rivals.Count - RivalsMax));
         }

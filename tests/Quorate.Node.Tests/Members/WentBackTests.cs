@@ -82,14 +82,38 @@ public sealed class WentBackTests
     }
 
     [Fact]
+    public void Older_copy_of_the_leader_forms_no_quorum_with_a_follower_that_missed_the_last_write()
+    {
+        using var cluster = ThreeWithLogs();
+        var leader = cluster.UntilSettled();
+        var witness = cluster.Follower;
+        var behind = cluster.Others(leader).Single(node => node != witness);
+        var copy = leader.CopyDisk();
+        behind.Stop();
+        cluster.Write(leader, "acknowledged");
+
+        leader.Stop();
+        leader.PutDisk(copy);
+        leader.Start();
+        cluster.Tick(10);
+        witness.IsPaused = true;
+        behind.Start();
+        cluster.Tick(1000);
+        Assert.False(behind.Leads || leader.Leads);
+        Assert.Equal(NodeState.WentBack, leader.Member.NodeState);
+
+        witness.IsPaused = false;
+        cluster.Until(() => behind.Holds("acknowledged"));
+    }
+
+    [Fact]
     public void Normal_restart_is_not_reported_as_a_rollback()
     {
         using var cluster = ThreeWithLogs();
-        var leader = cluster.UntilLed();
         for (var i = 0; i < 5; i++)
         {
-            cluster.Write(leader, $"key {i}");
-            foreach (var node in cluster.Others(leader).ToArray())
+            cluster.Write(cluster.UntilLed(), $"key {i}");
+            foreach (var node in cluster.Running.ToArray())
             {
                 node.Stop();
                 node.Start();

@@ -11,6 +11,9 @@ internal sealed class MemoryNetwork
     private readonly Queue<Action> _steps = new();
     private readonly List<string> _silent = [];
 
+    // The events that wait for a paused process, by its listener.
+    private readonly Dictionary<object, Queue<Action>> _paused = [];
+
     /// <summary>While set, data is dropped and dials hang.</summary>
     public bool IsCut { get; set; }
 
@@ -29,6 +32,18 @@ internal sealed class MemoryNetwork
 
     /// <summary>Makes further dials to an address hang.</summary>
     public void Silence(string url) => _silent.Add(url);
+
+    /// <summary>Pauses the process at an address. It still accepts connections, but receives nothing.</summary>
+    public void Pause(string url) => _paused.Add(_listeners[url], []);
+
+    public void Resume(string url)
+    {
+        _paused.Remove(_listeners[url], out var waiting);
+        foreach (var step in waiting!)
+        {
+            Post(step);
+        }
+    }
 
     /// <summary>Delivers up to this many waiting bytes in each direction of each connection.</summary>
     public void Trickle(int bytes) => Connections.ForEach(connection =>
@@ -84,8 +99,8 @@ internal sealed class MemoryNetwork
             return;
         }
 
-        var dialer = new End(this, to);
-        var listener = new End(this, from);
+        var dialer = new End(this, to, _listeners.GetValueOrDefault(from));
+        var listener = new End(this, from, accept);
         (dialer.Other, listener.Other) = (listener, dialer);
         dialer.Handler = handler;
         listener.Handler = accept(listener);
@@ -97,6 +112,18 @@ internal sealed class MemoryNetwork
         }
     }
 
+    private void PostTo(object? process, Action step) => Post(() =>
+    {
+        if (process is not null && _paused.TryGetValue(process, out var waiting))
+        {
+            waiting.Enqueue(step);
+        }
+        else
+        {
+            step();
+        }
+    });
+
     private sealed class Transport(MemoryNetwork network, string url) : IPeerTransport
     {
         public void Listen(Func<IPeerConnection, IPeerConnectionHandler?> accept) => network._listeners[url] = accept;
@@ -105,13 +132,15 @@ internal sealed class MemoryNetwork
     }
 
     /// <summary>One end of a connection.</summary>
-    public sealed class End(MemoryNetwork network, string remote) : IPeerConnection
+    public sealed class End(MemoryNetwork network, string remote, object? process) : IPeerConnection
     {
         private readonly List<byte> _arrived = [];
         private readonly List<byte> _unsent = [];
         private bool _isClosed;
 
         public string Remote { get; } = remote;
+
+        public object? Process => process;
 
         public TimeSpan? RoundTrip => TimeSpan.Zero;
 
@@ -146,7 +175,7 @@ internal sealed class MemoryNetwork
         {
             var copy = _unsent.Take(bytesMax).ToArray();
             _unsent.RemoveRange(0, copy.Length);
-            network.Post(() => Other.Arrive(copy));
+            network.PostTo(Other.Process, () => Other.Arrive(copy));
         }
 
         public bool TrySendRequest(ReadOnlySpan<byte> bytes) => TrySend(bytes);
@@ -162,7 +191,7 @@ internal sealed class MemoryNetwork
             network.Post(() => Handler?.Closed(refused: false, "closed here"));
             if (!network.IsCut)
             {
-                network.Post(Other.OnClosedByOther);
+                network.PostTo(Other.Process, Other.OnClosedByOther);
             }
         }
 

@@ -56,6 +56,8 @@ public sealed class PeerFixtureTests
                 buffer, [new Promise(new GroupId(7), new EntryId(new Term(9), new LogIndex(40)))])),
             ["refuse"] = Samples.Written(new HandshakeRejection(RefusedBecause.Misdirected, "a met b").Write),
             ["keep-alive"] = Bare(PeerFrameKind.KeepAlive),
+            ["commit-report"] = Samples.Written(buffer => CommitReport.Write(
+                buffer, new Promise(new GroupId(7), new EntryId(new Term(9), new LogIndex(40))))),
             ["snapshot-chunk"] = Good(to => PeerCodec.TryWriteChunk(to, Samples.Other, Samples.Self, Samples.Chunk())),
             ["snapshot-ack"] = Good(to => PeerCodec.TryWriteAck(to, Samples.Other, Samples.Self, Samples.Ack)),
             ["change-answer"] = Good(
@@ -124,6 +126,8 @@ public sealed class PeerFixtureTests
         PeerFrameKind.ValueRequest or PeerFrameKind.ValueResponse => Good(to =>
             PeerCodec.TryReadValues(body, out var values)
             && PeerCodec.TryWriteValues(to, Samples.Other, Samples.Self, values)),
+        PeerFrameKind.KeepAlive when CommitReport.TryRead(body, out var promise) =>
+            Samples.Written(buffer => CommitReport.Write(buffer, promise)),
         PeerFrameKind.KeepAlive => Bare(PeerFrameKind.KeepAlive),
         _ => Good(to => PeerCodec.TryDecode(body, out var read) && TryWriteAgain(to, PeerFrame.GroupOf(body), read)),
     };

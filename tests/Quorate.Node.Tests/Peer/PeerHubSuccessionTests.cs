@@ -126,18 +126,114 @@ public sealed class PeerHubSuccessionTests
     }
 
     [Fact]
-    public void Rejected_process_at_the_recorded_address_returns_once_the_other_one_is_gone()
+    public void Rejected_process_at_the_recorded_address_stays_out_until_it_is_restarted()
     {
         var (one, resumed, moved) = RejectProcessAtRecordedAddress();
-        _network.Tick(1000, one, resumed, moved);
-        Assert.Empty(moved.News);
 
         resumed.Hub.Close();
-        _network.Tick(300, one, moved);
+        _network.Tick(1000, one, moved);
+        Assert.NotNull(moved.Hub.Conflict);
+        Assert.Empty(moved.News);
 
-        Assert.Null(moved.Hub.Conflict);
+        moved.Hub.Close();
+        var restarted = Process(boot: 12, one);
+        _network.Tick(300, one, restarted);
+        Assert.Equal(["n1 up"], restarted.News);
+    }
+
+    [Fact]
+    public void Copy_does_not_displace_a_paused_process_that_holds_the_address()
+    {
+        var (one, original) = PauseProcessAtRecordedAddress();
+        var copy = Process(boot: 11, one, "http://copy:2380");
+        _network.Tick(2000, one, copy);
+        Assert.Empty(copy.News);
+        Assert.Contains("seems to be paused", copy.Hub.FindAway().Single().Message);
+
+        _network.Resume(original.Url);
+        _network.Tick(1000, one, original, copy);
+
+        Assert.True(original.Hub.IsUp(one.Info.Id));
+        Assert.Empty(copy.News);
+        Assert.Equal("twin", copy.Hub.Conflict?.Reason);
+    }
+
+    [Fact]
+    public void Process_to_which_the_address_has_moved_replaces_a_paused_one()
+    {
+        var (one, _) = PauseProcessAtRecordedAddress();
+        _network.Tick(500, one);
+
+        var moved = Process(boot: 11, one);
+        _network.Tick(400, one, moved);
+
         Assert.Equal(["n1 up"], moved.News);
-        Assert.Single(moved.Lines, static line => line.StartsWith("1216 ", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public void Process_that_advertises_a_new_address_replaces_a_paused_one()
+    {
+        const string newUrl = "http://new:2380";
+        var (one, _) = PauseProcessAtRecordedAddress();
+        _network.Tick(500, one);
+
+        var moved = new HubMember(_network, 2, options => With(options, boot: 11, newUrl), newUrl);
+        moved.Link.SetPeers([one.Info]);
+        _network.Tick(5, one, moved);
+
+        Assert.Equal(["n1 up"], moved.News);
+    }
+
+    // As after a machine has failed, while a DNS cache still has its old address.
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Successor_that_cannot_be_dialed_is_accepted_if_nothing_listens_at_the_address(bool isRefused)
+    {
+        var (one, original) = PauseProcessAtRecordedAddress();
+        _network.StopListening(original.Url);
+        if (!isRefused)
+        {
+            _network.Silence(original.Url);
+        }
+
+        _network.Tick(600, one);
+        var successor = Process(boot: 11, one, "http://new:2380");
+        _network.Tick(5, one, successor);
+
+        Assert.Equal(["n1 up"], successor.News);
+    }
+
+    [Fact]
+    public void Only_one_of_two_processes_whose_handshakes_overlap_is_accepted()
+    {
+        var one = new HubMember(_network, 1);
+        var dialed = Process(boot: 10, one, dials: false);
+        one.Link.SetPeers([dialed.Info]);
+        var caller = Process(boot: 11, one, "http://copy:2380");
+
+        _network.Tick(1000, one, dialed, caller);
+
+        Assert.NotEqual(dialed.Hub.IsUp(one.Info.Id), caller.Hub.IsUp(one.Info.Id));
+    }
+
+    [Fact]
+    public void Process_is_checked_against_what_another_one_acknowledged_during_its_handshake()
+    {
+        var one = new HubMember(_network, 1);
+        var copy = Process(boot: 10, one, dials: false);
+        _network.Pause(copy.Url);
+        one.Link.SetPeers([copy.Info]);
+        var original = Process(boot: 11, one, "http://original:2380");
+        _network.Tick(10, one, original);
+        original.Link.SendNow(new Message.VoteResponse(original.Info.Id, one.Info.Id, new Term(5), Granted: true));
+        original.Hub.Close();
+        _network.Run();
+
+        _network.Resume(copy.Url);
+        _network.Run();
+
+        Assert.Equal(["n2 up", "n2 down", "n2 went back"], one.News);
     }
 
     [Theory]
@@ -211,6 +307,16 @@ public sealed class PeerHubSuccessionTests
         AdvertisedPeerUrls = [advertisedUrl],
         BootNonce = boot,
     };
+
+    private (HubMember One, HubMember Original) PauseProcessAtRecordedAddress()
+    {
+        var one = new HubMember(_network, 1);
+        var original = Process(boot: 10, one);
+        one.Link.SetPeers([original.Info]);
+        _network.Tick(300, one, original);
+        _network.Pause(original.Url);
+        return (one, original);
+    }
 
     // The stale process connects first, so the peer rejects the one that has taken over the member's address.
     private (HubMember One, HubMember Resumed, HubMember Moved) RejectProcessAtRecordedAddress()

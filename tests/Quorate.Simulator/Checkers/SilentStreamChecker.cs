@@ -93,8 +93,8 @@ internal sealed class SilentStreamChecker : IWatchOwner
         var member = _host.Member;
         var status = _host.Status;
 
-        // A peer may accept a resumed machine while the member is down. ResumedMachines checks that the member returns.
-        var mayBeRejected = _cluster.Plan.Has(FaultKind.MachineResumed);
+        // A peer may accept a resumed machine while the member is down.
+        var mayBeRejected = _cluster.Resumed.MayBeRejected == _node;
         Demand(mayBeRejected || status.Conflict?.Reason != "twin", "is the real member, but was rejected as a twin");
         var isGone = member != _member || member.Corruption is not null || status.IsRejected || member.IsCutOff
             || member.HasLeft || member.NodeState == NodeState.Unconfigured;

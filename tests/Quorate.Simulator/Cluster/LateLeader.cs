@@ -18,7 +18,7 @@ internal sealed class LateLeader(SimCluster cluster, SimRandom random)
     {
         if (cluster.Plan.Has(FaultKind.LateLeaderAsked))
         {
-            After(random.Between(2_000_000L, 5_000_000L), Announce);
+            cluster.AfterIfFaulty(random.Between(2_000_000L, 5_000_000L), Announce);
         }
     }
 
@@ -26,7 +26,7 @@ internal sealed class LateLeader(SimCluster cluster, SimRandom random)
     {
         if (FindLeader(but: null) is not { } leader)
         {
-            After(cluster.Plan.ElectionTimeoutUs, Announce);
+            cluster.AfterIfFaulty(cluster.Plan.ElectionTimeoutUs, Announce);
             return;
         }
 
@@ -41,7 +41,7 @@ internal sealed class LateLeader(SimCluster cluster, SimRandom random)
             .Single(member => member.PeerUrls[0] == first[0]);
         if (FindLeader(but: null) is not { } late || !cluster.KnowsMembers(late.Member!))
         {
-            After(cluster.Plan.ElectionTimeoutUs, () => Hang(first));
+            cluster.AfterIfFaulty(cluster.Plan.ElectionTimeoutUs, () => Hang(first));
             return;
         }
 
@@ -54,7 +54,7 @@ internal sealed class LateLeader(SimCluster cluster, SimRandom random)
     {
         if (FindLeader(but: late) is not { } next)
         {
-            After(cluster.Plan.ElectionTimeoutUs, () => MoveElsewhere(late, announced, first));
+            cluster.AfterIfFaulty(cluster.Plan.ElectionTimeoutUs, () => MoveElsewhere(late, announced, first));
             return;
         }
 
@@ -71,28 +71,29 @@ internal sealed class LateLeader(SimCluster cluster, SimRandom random)
             Ask(late, new MemberChange.Update(announced.Id, first));
         }
 
-        After(cluster.Plan.ElectionTimeoutUs, () =>
+        cluster.AfterIfFaulty(cluster.Plan.ElectionTimeoutUs, () =>
         {
             cluster.Network.SetCuts((_, _) => false);
-            After(random.Between(1_000_000L, 5_000_000L), Announce);
+            cluster.AfterIfFaulty(random.Between(1_000_000L, 5_000_000L), Announce);
         });
     }
 
-    private void WaitFor(AdminCall call, Action done, Action notDone) => After(cluster.Plan.ElectionTimeoutUs, () =>
-    {
-        if (!call.IsCompleted)
+    private void WaitFor(AdminCall call, Action done, Action notDone) =>
+        cluster.AfterIfFaulty(cluster.Plan.ElectionTimeoutUs, () =>
         {
-            WaitFor(call, done, notDone);
-        }
-        else if (call.IsDone)
-        {
-            done();
-        }
-        else
-        {
-            notDone();
-        }
-    });
+            if (!call.IsCompleted)
+            {
+                WaitFor(call, done, notDone);
+            }
+            else if (call.IsDone)
+            {
+                done();
+            }
+            else
+            {
+                notDone();
+            }
+        });
 
     private AdminCall Ask(SimNode asked, MemberChange change)
     {
@@ -108,12 +109,4 @@ internal sealed class LateLeader(SimCluster cluster, SimRandom random)
 
     private SimNode? FindLeader(SimNode? but) => cluster.Nodes.Find(node => node != but
         && node is { IsUp: true, IsPaused: false } && node.Member!.Core.Role.Role == RaftRole.Leader);
-
-    private void After(long delayUs, Action step) => cluster.Events.After(delayUs, () =>
-    {
-        if (cluster.IsFaulty)
-        {
-            step();
-        }
-    });
 }

@@ -18,7 +18,7 @@ internal sealed class LogLoss(SimCluster cluster, SimRandom random)
     {
         if (cluster.Plan.Has(FaultKind.LogLost))
         {
-            After(random.Between(2_000_000L, 5_000_000L), LeaveBehind);
+            cluster.AfterIfFaulty(random.Between(2_000_000L, 5_000_000L), LeaveBehind);
         }
     }
 
@@ -32,7 +32,7 @@ internal sealed class LogLoss(SimCluster cluster, SimRandom random)
     {
         if (FindLeader() is not { } leader || !cluster.Atlas.IsWhole)
         {
-            After(cluster.Plan.ElectionTimeoutUs, LeaveBehind);
+            cluster.AfterIfFaulty(cluster.Plan.ElectionTimeoutUs, LeaveBehind);
             return;
         }
 
@@ -40,7 +40,7 @@ internal sealed class LogLoss(SimCluster cluster, SimRandom random)
         random.Shuffle(followers);
         var (victim, laggard) = (followers[0], followers[1]);
         cluster.Network.SetCuts((from, to) => from == laggard.Host || to == laggard.Host);
-        After(random.Between(100_000L, 3_000_000L), () => LoseLog(leader, victim));
+        cluster.AfterIfFaulty(random.Between(100_000L, 3_000_000L), () => LoseLog(leader, victim));
     }
 
     private void LoseLog(SimNode leader, SimNode victim)
@@ -54,8 +54,8 @@ internal sealed class LogLoss(SimCluster cluster, SimRandom random)
             cluster.Events.After(isHalfBack ? random.Below(100_000) : 0, () => leader.Kill(withPower: true));
         }
 
-        After(random.Below(100_000), () => cluster.Network.SetCuts((_, _) => false));
-        After(RestUs, () =>
+        cluster.AfterIfFaulty(random.Below(100_000), () => cluster.Network.SetCuts((_, _) => false));
+        cluster.AfterIfFaulty(RestUs, () =>
         {
             End();
             LeaveBehind();
@@ -64,12 +64,4 @@ internal sealed class LogLoss(SimCluster cluster, SimRandom random)
 
     private SimNode? FindLeader() =>
         cluster.Nodes.Find(node => node is { IsUp: true } && node.Member!.Core.Role.Role == RaftRole.Leader);
-
-    private void After(long delayUs, Action step) => cluster.Events.After(delayUs, () =>
-    {
-        if (cluster.IsFaulty)
-        {
-            step();
-        }
-    });
 }

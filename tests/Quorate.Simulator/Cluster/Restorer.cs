@@ -4,13 +4,13 @@ using Quorate.Raft;
 namespace Quorate.Simulator;
 
 /// <summary>
-/// Replaces a follower's disk with an older copy while only that follower and the leader hold the latest acknowledged
-/// writes. The leader is then killed. If the restarted follower's vote counted, a node without those writes could
-/// become leader. The follower gets its original disk back at the end.
+/// Replaces the disk of the leader or a follower with an older copy, while only those two hold the latest acknowledged
+/// writes. The other of the two is then killed. If the restarted member's vote counted, a node without those writes
+/// could become leader. The member gets its original disk back at the end.
 /// </summary>
 internal sealed class Restorer(SimCluster cluster, SimRandom random)
 {
-    // How long to wait for the follower's disk rollback to be detected. After that, the leader is killed anyway.
+    // How long to wait for the rollback to be detected. After that, the witness is killed anyway.
     private const long NoticedUs = 10_000_000;
     private const long RestUs = 10_000_000;
     private SimNode? _back;
@@ -20,7 +20,7 @@ internal sealed class Restorer(SimCluster cluster, SimRandom random)
     {
         if (cluster.Plan.Has(FaultKind.DirectoryWentBack))
         {
-            After(random.Between(2_000_000L, 10_000_000L), MakeCopy);
+            cluster.AfterIfFaulty(random.Between(2_000_000L, 10_000_000L), MakeCopy);
         }
     }
 
@@ -37,50 +37,43 @@ internal sealed class Restorer(SimCluster cluster, SimRandom random)
     {
         if (FindLeader() is not { } leader)
         {
-            After(cluster.Plan.ElectionTimeoutUs, MakeCopy);
+            cluster.AfterIfFaulty(cluster.Plan.ElectionTimeoutUs, MakeCopy);
             return;
         }
 
         var followers = cluster.Nodes.Where(node => node != leader).ToArray();
         random.Shuffle(followers);
-        var (victim, laggard) = (followers[0], followers[1]);
+        var (victim, witness) = random.Chance(0.5) ? (leader, followers[0]) : (followers[0], leader);
+        var laggard = followers[1];
         var copy = victim.Disk.Copy();
-        After(random.Between(500_000L, 5_000_000L), () => LeaveBehind(laggard));
-        After(random.Between(6_000_000L, 8_000_000L), () => GoBack(victim, copy));
+        cluster.AfterIfFaulty(random.Between(500_000L, 5_000_000L), () => LeaveBehind(laggard));
+        cluster.AfterIfFaulty(random.Between(6_000_000L, 8_000_000L), () => GoBack(victim, witness, copy));
     }
 
     private void LeaveBehind(SimNode laggard) =>
         cluster.Network.SetCuts((from, to) => from == laggard.Host || to == laggard.Host);
 
-    private void GoBack(SimNode victim, SimDisk copy)
+    private void GoBack(SimNode victim, SimNode witness, SimDisk copy)
     {
         _back = victim;
         victim.GoBack(copy);
-        WaitUntilNoticed(victim, cluster.Events.Now + NoticedUs);
+        WaitUntilNoticed(victim, witness, cluster.Events.Now + NoticedUs);
     }
 
-    private void WaitUntilNoticed(SimNode victim, long untilUs)
+    private void WaitUntilNoticed(SimNode victim, SimNode witness, long untilUs)
     {
         if (victim is { IsUp: true, Member.NodeState: NodeState.WentBack } || cluster.Events.Now >= untilUs)
         {
-            FindLeader()?.Kill(withPower: true);
+            witness.Kill(withPower: true);
             cluster.Network.SetCuts((_, _) => false);
-            After(RestUs, End);
+            cluster.AfterIfFaulty(RestUs, End);
         }
         else
         {
-            After(cluster.Plan.ElectionTimeoutUs, () => WaitUntilNoticed(victim, untilUs));
+            cluster.AfterIfFaulty(cluster.Plan.ElectionTimeoutUs, () => WaitUntilNoticed(victim, witness, untilUs));
         }
     }
 
     private SimNode? FindLeader() =>
         cluster.Nodes.Find(node => node is { IsUp: true } && node.Member!.Core.Role.Role == RaftRole.Leader);
-
-    private void After(long delayUs, Action step) => cluster.Events.After(delayUs, () =>
-    {
-        if (cluster.IsFaulty)
-        {
-            step();
-        }
-    });
 }

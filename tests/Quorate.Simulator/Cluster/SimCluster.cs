@@ -19,7 +19,7 @@ internal sealed class SimCluster : IDisposable
     private readonly Relocator _relocator;
     private readonly Restorer _restorer;
     private readonly DirectoryCopies _copies;
-    private readonly ResumedMachines _resumed;
+    private readonly PausedOriginals _pausedOriginals;
     private readonly LateLeader _lateLeader;
     private readonly LogLoss _logLoss;
     private readonly AbandonedLeases _abandonedLeases;
@@ -73,7 +73,8 @@ internal sealed class SimCluster : IDisposable
         _relocator = new Relocator(this, _random.Fork("relocator"));
         _restorer = new Restorer(this, _random.Fork("restorer"));
         _copies = new DirectoryCopies(this, _random.Fork("copies"));
-        _resumed = new ResumedMachines(this, _random.Fork("resumed machines"));
+        Resumed = new ResumedMachines(this, _random.Fork("resumed machines"));
+        _pausedOriginals = new PausedOriginals(this, _random.Fork("paused originals"));
         _lateLeader = new LateLeader(this, _random.Fork("late leader"));
         _logLoss = new LogLoss(this, _random.Fork("log loss"));
         Corrupter = new Corrupter(this, _random.Fork("corrupter"));
@@ -126,6 +127,8 @@ internal sealed class SimCluster : IDisposable
     public Upgrader Upgrader { get; }
 
     public Corrupter Corrupter { get; }
+
+    public ResumedMachines Resumed { get; }
 
     public StoreTraps Traps { get; }
 
@@ -208,7 +211,8 @@ internal sealed class SimCluster : IDisposable
             _relocator.Begin();
             _restorer.Begin();
             _copies.Begin();
-            _resumed.Begin();
+            Resumed.Begin();
+            _pausedOriginals.Begin();
             _lateLeader.Begin();
             _logLoss.Begin();
             Corrupter.Begin();
@@ -222,7 +226,9 @@ internal sealed class SimCluster : IDisposable
             IsFaulty = false;
             _regions.End();
             _restorer.End();
-            _resumed.End();
+            _copies.End();
+            _pausedOriginals.End();
+            Resumed.End();
             _logLoss.End();
             Corrupter.RequireEnd();
             var core = _faults.Heal();
@@ -252,7 +258,8 @@ internal sealed class SimCluster : IDisposable
     public void Dispose()
     {
         _copies.Dispose();
-        _resumed.Dispose();
+        Resumed.Dispose();
+        _pausedOriginals.Dispose();
         foreach (var node in Nodes)
         {
             node.Dispose();
@@ -392,6 +399,15 @@ internal sealed class SimCluster : IDisposable
         _options.Trace?.Invoke($"{Clock()} n{node.Number + 1} {what}");
 
     public void Trace(object what) => _options.Trace?.Invoke($"{Clock()} {what}");
+
+    /// <summary>Schedules a step, which is skipped if the faults have ended by then.</summary>
+    public void AfterIfFaulty(long delayUs, Action step) => Events.After(delayUs, () =>
+    {
+        if (IsFaulty)
+        {
+            step();
+        }
+    });
 
     public void RunFor(long us)
     {

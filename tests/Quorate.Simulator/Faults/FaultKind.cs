@@ -171,6 +171,11 @@ internal enum FaultKind
     ConnectionStalled,
     BandwidthShared,
     DirectoryCopied,
+    LeaderCopied,
+    OriginalPaused,
+    AddressMovedToCopy,
     TwinRejected,
+    OutdatedCopyRejected,
+    CopyBesidePaused,
     MachineResumed,
 }

@@ -11,7 +11,6 @@ internal sealed class SimConnectionEnd(SimNetwork network, SimConnection connect
     : IPeerConnection
 {
     private const int EnvelopeBytes = 8;
-    private const byte LastHandshakeKind = 3;
     private const int PacketBytes = 16 * 1024;
     private readonly Queue<Parcel> _stalled = new();
     private readonly Queue<Parcel> _unsent = new();
@@ -105,8 +104,15 @@ internal sealed class SimConnectionEnd(SimNetwork network, SimConnection connect
     }
 
     private bool IsStopped(in Parcel parcel) => network.IsBlocked(Other!.Transport.Host, transport.Host)
-        || network.HostAt(transport.Host).IsPaused || connection.IsStalled
+        || transport.Machine.IsPaused || connection.IsStalled
         || network.Drops(Other.Transport.Host, transport.Host, parcel.Bytes.Length);
+
+    // These frames rely on TCP: they are lost only with their connection.
+    private static bool IsNeverResent(ReadOnlySpan<byte> body) => PeerFrame.KindOf(body) switch
+    {
+        PeerFrameKind.KeepAlive => CommitReport.TryRead(body, out _),
+        var kind => kind <= PeerFrameKind.Refuse,
+    };
 
     // Sends frames, and randomly drops, duplicates or reorders some. Consecutive unaffected frames are delivered
     // together, as in one TCP segment.
@@ -120,9 +126,11 @@ internal sealed class SimConnectionEnd(SimNetwork network, SimConnection connect
         {
             var length = EnvelopeBytes + BinaryPrimitives.ReadInt32LittleEndian(bytes[at..]);
             var frame = bytes.Slice(at, length);
-            transport.FrameLeaves(frame[EnvelopeBytes..]);
+            var body = frame[EnvelopeBytes..];
+            transport.FrameLeaves(body);
+            network.Observer?.OnSent(transport, Other!.Transport, body);
             at += length;
-            if (isPlain || frame[EnvelopeBytes + 1] <= LastHandshakeKind)
+            if (isPlain || IsNeverResent(body))
             {
                 continue;
             }
@@ -183,7 +191,7 @@ internal sealed class SimConnectionEnd(SimNetwork network, SimConnection connect
             return;
         }
 
-        var sentAt = Math.Max(network.Events.Now, network.HostAt(Other.Transport.Host).SentAtUs);
+        var sentAt = Math.Max(network.Events.Now, Other.Transport.Machine.SentAtUs);
         _transmittedUs = Math.Max(sentAt, _transmittedUs) + link.TransmitUs(parcel.Bytes.Length);
         Propagate(parcel, link);
     }
@@ -255,7 +263,7 @@ internal sealed class SimConnectionEnd(SimNetwork network, SimConnection connect
             return;
         }
 
-        network.HostAt(transport.Host).Hears(Other!.Transport.Host);
+        transport.Machine.Hears(Other!.Transport.Host);
         transport.Tell(() => Offer(parcel.Bytes));
     }
 
@@ -279,14 +287,29 @@ internal sealed class SimConnectionEnd(SimNetwork network, SimConnection connect
 
         if (_receivedCount == 0)
         {
-            Keep(piece[Handler.Received(piece)..]);
+            Keep(piece[Deliver(piece)..]);
             return;
         }
 
         Keep(piece);
-        var used = Handler.Received(_received.AsSpan(0, _receivedCount));
+        var used = Deliver(_received.AsSpan(0, _receivedCount));
         _received.AsSpan(used, _receivedCount - used).CopyTo(_received);
         _receivedCount -= used;
+    }
+
+    private int Deliver(ReadOnlySpan<byte> bytes)
+    {
+        var used = Handler!.Received(bytes);
+
+        // A handler that closes the connection may have ignored some of the frames.
+        for (var at = 0; at < used && !IsEnded && network.Observer is { } observer;)
+        {
+            var length = BinaryPrimitives.ReadInt32LittleEndian(bytes[at..]);
+            observer.OnReceived(Other!.Transport, transport, bytes.Slice(at + EnvelopeBytes, length));
+            at += EnvelopeBytes + length;
+        }
+
+        return used;
     }
 
     private void Keep(ReadOnlySpan<byte> bytes)

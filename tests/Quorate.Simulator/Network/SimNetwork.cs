@@ -7,14 +7,15 @@ namespace Quorate.Simulator;
 /// direction. Frames are also lost, duplicated and reordered, because Raft must tolerate that.
 /// </summary>
 /// <remarks>
-/// A cut or clogged link delivers its data later, as TCP retransmission would. Handshakes are subject to connection
-/// faults, but not to frame faults.
+/// A cut or clogged link delivers its data later, as TCP retransmission would. Handshakes and commit reports are
+/// subject to connection faults, but not to frame faults.
 /// </remarks>
 internal sealed class SimNetwork(EventQueue events, SimRandom random, FaultTable table)
 {
     private const long DialTimeoutUs = 1_000_000;
     private readonly Dictionary<string, int> _hostOf = new(StringComparer.Ordinal);
     private readonly List<SimTransport?> _listeners = [];
+    private readonly Dictionary<int, SimTransport> _diverted = [];
     private readonly List<ISimHost> _hosts = [];
     private readonly List<SimConnection> _open = [];
     private readonly Dictionary<(int From, int To), long> _busyUntilUs = [];
@@ -28,6 +29,15 @@ internal sealed class SimNetwork(EventQueue events, SimRandom random, FaultTable
     /// Whether connections to unused addresses are refused, as after a port change, instead of timing out.
     /// </summary>
     public bool RefusesAtEmptyAddresses { get; set; }
+
+    /// <summary>
+    /// Whether a paused machine still accepts connections, as the kernel does for a stopped process. Otherwise the dial
+    /// times out, as with a frozen virtual machine.
+    /// </summary>
+    public bool AcceptsWhilePaused { get; set; }
+
+    /// <summary>Sees the frames on all connections.</summary>
+    public IFrameObserver? Observer { get; set; }
 
     /// <summary>Returns the path from one machine to another; null while all machines are in one rack.</summary>
     public Func<int, int, SimLink>? Links { get; set; }
@@ -57,6 +67,9 @@ internal sealed class SimNetwork(EventQueue events, SimRandom random, FaultTable
         _hostOf.Remove(from);
         _hostOf[to] = host;
     }
+
+    /// <summary>Makes a machine's address lead to a copy of it, for as long as that runs.</summary>
+    public void Divert(SimTransport copy) => _diverted[copy.Host] = copy;
 
     public ISimHost HostAt(int host) => _hosts[host];
 
@@ -182,14 +195,14 @@ internal sealed class SimNetwork(EventQueue events, SimRandom random, FaultTable
             return;
         }
 
-        var host = target >= 0 ? _hosts[target] : null;
-        if (host is null || host.IsDark || host.IsPaused
+        var listener = target >= 0 ? FindListener(dialer, target) : null;
+        var host = listener?.Machine ?? (target >= 0 ? _hosts[target] : null);
+        if (host is null || host.IsDark || (host.IsPaused && !AcceptsWhilePaused)
             || IsBlocked(dialer.Host, target) || IsBlocked(target, dialer.Host))
         {
             events.After(DialTimeoutUs, () => dialer.Tell(() => handler.Closed(refused: false, "no answer")));
         }
-        else if (host.Process is not { IsAlive: true } process || _listeners[target] is not { } listener
-            || listener.Process != process)
+        else if (host.Process is not { IsAlive: true } process || listener?.Process != process)
         {
             dialer.Tell(() => handler.Closed(refused: true, "connection refused"));
         }
@@ -198,6 +211,12 @@ internal sealed class SimNetwork(EventQueue events, SimRandom random, FaultTable
             Establish(dialer, listener, handler);
         }
     }
+
+    // Copies do not reach each other. Together they would be a second cluster, which can reject the original members.
+    private SimTransport? FindListener(SimTransport dialer, int target) =>
+        !dialer.IsCopy && _diverted.GetValueOrDefault(target) is { Process.IsAlive: true } copy
+            ? copy
+            : _listeners[target];
 
     private void Establish(SimTransport dialer, SimTransport listener, IPeerConnectionHandler handler)
     {

@@ -3,9 +3,18 @@ using Quorate.Node;
 namespace Quorate.Simulator;
 
 /// <summary>The simulated peer transport of one node process.</summary>
-internal sealed class SimTransport(SimNetwork network, int host, SimProcess process) : IPeerTransport
+/// <param name="network">The network.</param>
+/// <param name="host">The machine whose links, and their faults, the process uses.</param>
+/// <param name="process">The process.</param>
+/// <param name="copy">The copy of that machine on which the process runs, if any.</param>
+internal sealed class SimTransport(SimNetwork network, int host, SimProcess process, ISimHost? copy = null)
+    : IPeerTransport
 {
     public int Host => host;
+
+    public ISimHost Machine => copy ?? network.HostAt(host);
+
+    public bool IsCopy => copy is not null;
 
     public SimProcess Process => process;
 
@@ -15,7 +24,10 @@ internal sealed class SimTransport(SimNetwork network, int host, SimProcess proc
     {
         process.Touch();
         Accept = accept;
-        network.Listen(host, this);
+        if (!IsCopy)
+        {
+            network.Listen(host, this);
+        }
     }
 
     public void Dial(string peerUrl, IPeerConnectionHandler handler)
@@ -29,9 +41,9 @@ internal sealed class SimTransport(SimNetwork network, int host, SimProcess proc
     {
         if (process.IsAlive)
         {
-            network.HostAt(host).Enter(process, action);
+            Machine.Enter(process, action);
         }
     }
 
-    public void FrameLeaves(ReadOnlySpan<byte> body) => network.HostAt(host).FrameLeaves(body);
+    public void FrameLeaves(ReadOnlySpan<byte> body) => Machine.FrameLeaves(body);
 }

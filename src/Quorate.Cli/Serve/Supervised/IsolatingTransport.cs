@@ -90,5 +90,7 @@ internal sealed class IsolatingTransport : IPeerTransport
         }
 
         void IPeerConnectionHandler.TlsFailed(string why) => handler.TlsFailed(why);
+
+        void IPeerConnectionHandler.Reached() => handler.Reached();
     }
 }

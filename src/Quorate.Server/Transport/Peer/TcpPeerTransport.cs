@@ -229,8 +229,13 @@ public sealed class TcpPeerTransport : IPeerTransport, IAsyncDisposable
             return;
         }
 
-        if (await TryDialAsync(url, handler) is not { } socket
-            || await TryConnectAsync(socket, url, handler) is not { } connection)
+        if (await TryDialAsync(url, handler) is not { } socket)
+        {
+            return;
+        }
+
+        handler.Reached();
+        if (await TryConnectAsync(socket, url, handler) is not { } connection)
         {
             return;
         }
