@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.Extensions.Time.Testing;
 using Quorate.Server.Services;
 using Quorate.Server.Tests.Http;
 
@@ -65,5 +66,32 @@ public sealed class WriteThrottleTests
         throttle.Exit(1);
 
         Assert.True(await last);
+    }
+
+    // The first write checks again only after the clock has advanced, which leaves the last time to overtake it.
+    [Fact]
+    public async Task A_write_that_gives_up_does_not_let_later_ones_overtake_earlier_ones()
+    {
+        using var member = new FakeMember();
+        using var gone = new CancellationTokenSource();
+        var time = new FakeTimeProvider();
+        var throttle = new WriteThrottle(
+            static bytes => bytes == 0, new Attempts(member, time, default), time, NullLogger.Instance);
+        var options = new CallOptions(Deadline.After(time, TimeSpan.FromDays(1)), Caller.Node);
+        Assert.True(throttle.TryEnter(1));
+        var first = throttle.EnterAsync(1, options);
+        var cancelled = throttle.EnterAsync(1, options with { CallerGone = gone.Token });
+        var last = throttle.EnterAsync(1, options);
+        throttle.Exit(1);
+
+        await gone.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => cancelled);
+
+        await Wait.UntilAsync(() =>
+        {
+            time.Advance(TimeSpan.FromMilliseconds(1));
+            return first.IsCompleted || last.IsCompleted;
+        });
+        Assert.Equal((true, false), (first.IsCompleted, last.IsCompleted));
     }
 }

@@ -19,14 +19,15 @@ internal sealed partial class WriteThrottle(
 
     private static readonly TimeSpan StalledAfter = TimeSpan.FromSeconds(3);
 
+    // The waiting writes in the order of their arrival. Each source completes when its write becomes the first.
+    private readonly LinkedList<TaskCompletionSource> _queue = [];
+    private readonly Lock _gate = new();
+
     // When a write had to wait, if none has started since; otherwise 0.
     private long _blockedAt;
     private long _loggedBlockedAt;
     private long _inFlightBytes;
     private int _waiting;
-
-    // Completes when the write that began to wait last has stopped waiting.
-    private Task _last = Task.CompletedTask;
 
     /// <summary>Whether puts have been waiting for a checkpoint for seconds.</summary>
     public bool IsStalled
@@ -38,6 +39,9 @@ internal sealed partial class WriteThrottle(
         }
     }
 
+    /// <summary>Whether puts are waiting and not stalled, so that their requests will soon free memory.</summary>
+    public bool IsDraining => Volatile.Read(ref _waiting) > 0 && !IsStalled;
+
     /// <summary>Counts a write as in flight, unless it must wait. Call <see cref="Exit"/> once it has ended.</summary>
     public bool TryEnter(long bytes) => Volatile.Read(ref _waiting) == 0 && TryAdd(bytes);
 
@@ -46,11 +50,10 @@ internal sealed partial class WriteThrottle(
     /// </summary>
     public async Task<bool> EnterAsync(long bytes, CallOptions options)
     {
-        var left = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        Interlocked.Increment(ref _waiting);
+        var place = Enqueue();
         try
         {
-            await Interlocked.Exchange(ref _last, left.Task).WaitAsync(options.Deadline.Left, time, options.CallerGone);
+            await place.Value.Task.WaitAsync(options.Deadline.Left, time, options.CallerGone);
             while (!options.Deadline.IsOver && !attempts.Stopping.IsCancellationRequested)
             {
                 if (TryAdd(bytes))
@@ -70,13 +73,37 @@ internal sealed partial class WriteThrottle(
         }
         finally
         {
-            Interlocked.Decrement(ref _waiting);
-            left.SetResult();
+            Remove(place);
         }
     }
 
     /// <summary>Reports that a write is no longer in flight.</summary>
     public void Exit(long bytes) => Interlocked.Add(ref _inFlightBytes, -bytes);
+
+    private LinkedListNode<TaskCompletionSource> Enqueue()
+    {
+        lock (_gate)
+        {
+            var place = _queue.AddLast(new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously));
+            OnQueueChanged();
+            return place;
+        }
+    }
+
+    private void Remove(LinkedListNode<TaskCompletionSource> place)
+    {
+        lock (_gate)
+        {
+            _queue.Remove(place);
+            OnQueueChanged();
+        }
+    }
+
+    private void OnQueueChanged()
+    {
+        Volatile.Write(ref _waiting, _queue.Count);
+        _queue.First?.Value.TrySetResult();
+    }
 
     // A write's own size is ignored, so that a large one neither starves nor is too large to ever start.
     private bool TryAdd(long bytes)
