@@ -169,7 +169,7 @@ internal sealed unsafe class StateCheckpoint : IDisposable
         var isMarkingDone = _floors == _set.Floors || _at == _marked.Length || _marked[_at].FirstRevision > Compact;
         if (isMarkingDone)
         {
-            _isReplaced = RewritePlan.Choose(_marked, Owner.Options.SegmentBytes, _rewriteBytes, FirstCleanId);
+            _isReplaced = RewritePlan.Choose(_marked, Owner.Options.SmallSegmentBytes, _rewriteBytes, FirstCleanId);
             _at = 0;
             return;
         }

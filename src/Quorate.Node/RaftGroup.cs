@@ -61,7 +61,7 @@ internal sealed class RaftGroup : IDisposable
             UnappliedBytes = () => Apply!.QueuedBytes,
         };
         var eraser = new PurgeEraser(start.Checkpoints, state, process.Wal, options.ElectionTicks, process.Logger);
-        var linker = new ValueLinker(start.Checkpoints, process.Wal, Log.Log.Store, process.HasWalDisk);
+        var linker = new ValueLinker(start.Checkpoints, process.Wal, Log.Log.Store, memory, process.HasWalDisk);
         var snapshots = new SnapshotCoordinator(
             _context, start.Checkpoints, state, _space, eraser, linker, sender, process.Facts, process.Background.Wake,
             process.FreeSpaceFor);

@@ -5,18 +5,17 @@ namespace Quorate.Mvcc;
 /// </summary>
 internal static class RewritePlan
 {
-    // Frequent checkpoints leave small segments, below a quarter of the full size. SmallRunMin in a row are merged.
-    private const int SmallSegmentDivisor = 4;
+    // Frequent checkpoints leave small segments. This many in a row are merged.
     private const int SmallRunMin = 8;
 
     /// <summary>Returns, for each segment, whether to rewrite it. Older segments are chosen first.</summary>
     /// <param name="segments">All segments.</param>
-    /// <param name="segmentBytes">The size of a full segment.</param>
+    /// <param name="smallBytes">The size below which a segment is small.</param>
     /// <param name="bytesMax">About how many bytes may be copied. Segments without a live version cost nothing.</param>
     /// <param name="firstCleanId">
     /// The id of the first segment written after a history purge. Older segments may still hold purged values.
     /// </param>
-    public static bool[] Choose(Segment[] segments, int segmentBytes, long bytesMax, ulong firstCleanId = 0)
+    public static bool[] Choose(Segment[] segments, int smallBytes, long bytesMax, ulong firstCleanId = 0)
     {
         // A segment with no live data is always chosen, because there is nothing to copy.
         var chosen = Array.ConvertAll(segments, static segment => segment.Info.LiveBytes == 0);
@@ -37,7 +36,7 @@ internal static class RewritePlan
         for (var first = 0; first < segments.Length && bytesMax > 0;)
         {
             var end = first;
-            while (end < segments.Length && IsCandidate(segments[end], segmentBytes, firstCleanId))
+            while (end < segments.Length && IsCandidate(segments[end], smallBytes, firstCleanId))
             {
                 end++;
             }
@@ -66,9 +65,9 @@ internal static class RewritePlan
     }
 
     // A segment with a damaged value cannot be rewritten, because that value cannot be copied.
-    private static bool IsCandidate(Segment segment, int segmentBytes, ulong firstCleanId) =>
+    private static bool IsCandidate(Segment segment, int smallBytes, ulong firstCleanId) =>
         segment.File.Damage != SegmentDamage.Value
-        && (NeedsRewrite(segment, firstCleanId) || segment.Info.FileBytes < segmentBytes / SmallSegmentDivisor);
+        && (NeedsRewrite(segment, firstCleanId) || segment.Info.FileBytes < smallBytes);
 
     // A segment is rewritten once a third of its bytes are no longer needed. This threshold keeps the files within 1.5
     // times the size of their live data, and a rewrite copies at most two bytes for each byte that it frees.

@@ -16,6 +16,9 @@ public sealed class StateMachineOptions
     private const int ChunkBytesMin = 1 << 10;
     private const int SegmentBytesMin = 256;
     private const int SegmentBytesMax = 256 << 20;
+    private const int SmallSegmentDivisor = 4;
+
+    private long _smallSegmentBytesMax = long.MaxValue;
 
     /// <summary>The size of each block of memory that holds records: a power of two from 1 KiB to 1 MiB.</summary>
     public int ChunkBytes { get; init; } = ChunkBytesMax;
@@ -41,6 +44,9 @@ public sealed class StateMachineOptions
     /// A memory budget shared by the keys and the value cache. The cache may use whatever the keys do not.
     /// </summary>
     internal long SharedCacheBytes { get; private set; }
+
+    /// <summary>Smaller segments are merged. It is a quarter of the full size, unless memory is scarce.</summary>
+    internal int SmallSegmentBytes => (int)Math.Min(SegmentBytes / SmallSegmentDivisor, _smallSegmentBytesMax);
 
     /// <summary>
     /// Maps all pages of newly allocated memory at once, so that filling it does not fault on each page.
@@ -94,6 +100,14 @@ public sealed class StateMachineOptions
         copy.ValueCacheBytes = valueCacheBytes;
         copy.SharedCacheBytes = sharedCacheBytes;
         copy.Prefault = prefault;
+        return copy;
+    }
+
+    /// <summary>A copy whose <see cref="SmallSegmentBytes"/> is at most this.</summary>
+    internal StateMachineOptions WithSmallSegmentsBelow(long bytes)
+    {
+        var copy = (StateMachineOptions)MemberwiseClone();
+        copy._smallSegmentBytesMax = bytes;
         return copy;
     }
 }

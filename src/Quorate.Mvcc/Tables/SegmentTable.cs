@@ -135,7 +135,7 @@ internal sealed class SegmentTable(RevisionLog log, StateMachineOptions options)
         var floors = new HistoryFloors(tables.Floors.Ranges, meta.CompactRevision.Value);
         Current = new SegmentSet(files, tail, tailStart, floors, ResizeCache());
         FileBytes = files.Sum(static segment => segment.DiskBytes);
-        _hasRewriteLeft = RewritePlan.Choose(files, options.SegmentBytes, options.SegmentBytes).Contains(true);
+        _hasRewriteLeft = RewritePlan.Choose(files, options.SmallSegmentBytes, options.SegmentBytes).Contains(true);
     }
 
     // The value cache and the keys share a memory budget, and the cache gets what the keys do not use. A small store is

@@ -323,6 +323,7 @@ internal sealed class ApplyLoop : IApplySink, IDisposable
             return;
         }
 
+        _checkpoints.BeginIfFileEnds();
         Resize(records.Count);
         Decode(batch.Range, records);
         var floorsBefore = _state.Root.Floors;

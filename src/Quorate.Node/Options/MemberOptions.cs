@@ -141,8 +141,14 @@ public sealed class MemberOptions
     /// <summary>Snapshots kept on disk.</summary>
     public int SnapshotsKept { get; init; } = 3;
 
-    /// <summary>Bytes of one log segment.</summary>
-    public int SegmentBytes { get; init; } = 16 * 1024 * 1024;
+    /// <summary>
+    /// Bytes of one log segment. Unless this is set, a member with less than 512 MiB of memory uses smaller segments
+    /// under a load of large values.
+    /// </summary>
+    public int SegmentBytes { get; init => (field, HasSegmentBytes) = (value, true); } = 16 * 1024 * 1024;
+
+    /// <summary>Whether <see cref="SegmentBytes"/> was set, so that the memory plan does not change it.</summary>
+    internal bool HasSegmentBytes { get; private init; }
 
     /// <summary>The most bytes of recent entries that a leader keeps in memory for slow followers.</summary>
     public long EntryCacheBytes { get; init; } = 16 * 1024 * 1024;

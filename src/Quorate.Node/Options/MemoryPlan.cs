@@ -1,13 +1,19 @@
 namespace Quorate.Node;
 
-/// <summary>Divides the memory limit of the process at startup; see docs/operations/sizing.md.</summary>
+/// <summary>Divides the memory limit of a node at startup; see docs/operations/sizing.md.</summary>
 /// <remarks>
 /// Fixed memory is reserved. Transient memory has a share, at which a cache evicts or a write waits. Only the store's
 /// lasting memory (keys, versions, leases and users) is measured against a threshold.
 /// </remarks>
 internal sealed class MemoryPlan
 {
+    /// <summary>The smallest budget for client requests. It fits a few of the default maximum size.</summary>
+    public const long RequestBudgetBytesMin = 32 * MiB;
+
     private const long MiB = 1 << 20;
+
+    // Requests may take a quarter of the heap. The rest is for the log, peers, and garbage.
+    private const int RequestBudgetShare = 4;
 
     // The runtime's data, generation 0, thread stacks, and the buffers of the WAL and of sockets.
     private const long RuntimeBytes = 44 * MiB;
@@ -40,10 +46,13 @@ internal sealed class MemoryPlan
     private const long SharedCacheBytesMax = 64 * MiB;
     private const int SharedCacheShare = 8;
 
+    // WAL files are a multiple of their block size, which divides this.
+    private const long WalFileStepBytes = 64 << 10;
+
     private readonly long _unitBytes = UnitBytesMax;
 
     /// <param name="options">The settings of the member.</param>
-    /// <param name="limitBytes">The memory that the process may use; null if it is unknown.</param>
+    /// <param name="limitBytes">The memory that the node may use; null if it is unknown.</param>
     public MemoryPlan(MemberOptions options, long? limitBytes)
     {
         var walBytes = options.InMemory ? MemoryWalBytes : 0;
@@ -65,9 +74,16 @@ internal sealed class MemoryPlan
         _unitBytes = Math.Clamp(forUnits / (TransientUnits + ValueUnits), UnitBytesMin, UnitBytesMax);
         var headroomMin = Math.Max(HeadroomBytesMin, StoreBytes / 100 * HeadroomPercentMin);
         HeadroomBytes = Math.Max(headroomMin, rest - (TransientUnits * _unitBytes));
+
+        // In a container, .NET limits the heap to three quarters of the memory.
+        RequestBudgetBytes = RequestBudgetOf(heapBytes: limit / 4 * 3);
+        if (!options.HasSegmentBytes && CheckpointBytes < options.SegmentBytes)
+        {
+            LinkedWalFileBytes = (int)(CheckpointBytes / WalFileStepBytes * WalFileStepBytes);
+        }
     }
 
-    /// <summary>The memory that the process may use; null if it is unknown.</summary>
+    /// <summary>The memory that the node may use; null if it is unknown.</summary>
     public long? LimitBytes { get; }
 
     /// <summary>What the process needs whatever it stores.</summary>
@@ -78,6 +94,15 @@ internal sealed class MemoryPlan
 
     /// <summary>For client requests and their garbage, tombstones of deletes, and old data that backups hold.</summary>
     public long HeadroomBytes { get; }
+
+    /// <summary>The default budget for client requests and responses, which is part of the headroom.</summary>
+    public long RequestBudgetBytes { get; } = RequestBudgetBytesMin;
+
+    /// <summary>
+    /// The size of WAL files under a load of large values; null if they have their usual size. A checkpoint can link
+    /// only a finished file, so the values of a whole file must fit in memory while the next one fills.
+    /// </summary>
+    public int? LinkedWalFileBytes { get; }
 
     /// <inheritdoc cref="MemberOptions.ValueCacheBytes"/>
     public long ValueCacheBytes { get; }
@@ -90,6 +115,9 @@ internal sealed class MemoryPlan
 
     /// <summary>At this many bytes of values a checkpoint runs at full speed, so that puts need not wait.</summary>
     public long CheckpointBytes => BurstBytes / 2;
+
+    /// <summary>Segments of this size are not merged, because a full checkpoint writes none much larger.</summary>
+    public long SmallSegmentBytes => CheckpointBytes / 2;
 
     /// <summary>The most bytes of puts that this member has in flight, and of entries on their way to a peer.</summary>
     public long InFlightBytes => _unitBytes;
@@ -112,6 +140,10 @@ internal sealed class MemoryPlan
     /// <summary>The sum of all parts. It exceeds a limit that is too small for the settings.</summary>
     public long TotalBytes =>
         FixedBytes + ValueCacheBytes + ValueBytes + LogBytes + EntryCacheBytes + StoreBytes + HeadroomBytes;
+
+    /// <summary>The default budget for client requests with a managed heap of this size.</summary>
+    public static long RequestBudgetOf(long heapBytes) =>
+        Math.Max(RequestBudgetBytesMin, heapBytes / RequestBudgetShare);
 
     /// <summary>The smallest limit in whole MiB that is enough for these settings.</summary>
     public static long SmallestLimitBytes(MemberOptions options)

@@ -119,8 +119,7 @@ internal sealed class CheckpointDriver(
         _mostMemorySinceTrim = Math.Max(_mostMemorySinceTrim, stats.NativeBytes);
         _isOverLimit = stats.PendingBytes >= _memory.ValueBytes
             || stats.UnflushedBytes >= (long)ThrottleSegments * machine.Options.SegmentBytes;
-        var isDue = isWanted || _isOverLimit || stats.PendingBytes >= _memory.CheckpointBytes
-            || linker.IsCheckpointDue(machine) || IsReclaimDue(machine)
+        var isDue = isWanted || _isOverLimit || linker.IsCheckpointDue(machine) || IsReclaimDue(machine)
             || _schedule.IsDue(applied, snapshots.NewestBytes);
         if (isDue && applied != LogIndex.Zero && snapshots.MayTake)
         {
@@ -128,6 +127,15 @@ internal sealed class CheckpointDriver(
             var last = new EntryId(new Term(machine.Applied.Term), applied);
             snapshots.Take(
                 machine.BeginCheckpoint(snapshots.MayRewrite), new SnapshotMetadata(last, Config.Index, Config.Config));
+        }
+    }
+
+    /// <summary>Called before a batch is applied, to begin a checkpoint that can link a whole WAL file.</summary>
+    public void BeginIfFileEnds()
+    {
+        if (linker.IsAtEndOfSmallFile(state.Machine))
+        {
+            BeginIfDue(isWanted: true);
         }
     }
 

@@ -394,7 +394,8 @@ internal static class NodeStarter
     private static CheckpointStore OpenCheckpoints(MemberOptions options, MemberSeams seams, DataDirectory directory)
     {
         var plan = new MemoryPlan(options, seams.MemoryLimitBytes);
-        return new(directory.OpenSnapshotsUnchanged(), seams.State, plan.ValueCacheBytes, plan.SharedCacheBytes);
+        var state = seams.State.WithSmallSegmentsBelow(plan.SmallSegmentBytes);
+        return new(directory.OpenSnapshotsUnchanged(), state, plan.ValueCacheBytes, plan.SharedCacheBytes);
     }
 
     internal static ClusterConfig FirstConfig(IReadOnlyList<MemberInfo> members) =>

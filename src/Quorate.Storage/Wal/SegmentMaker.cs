@@ -70,6 +70,9 @@ internal sealed class SegmentMaker : IDisposable
     /// </summary>
     public ulong? LinkWantedAt { get; set; }
 
+    /// <summary>The size of linkable segments; null for the usual size. Background thread only.</summary>
+    public int? LinkableBytes { get; set; }
+
     /// <summary>The id of the next segment to prepare. Background thread only.</summary>
     public ulong NextId => _nextId;
 
@@ -240,11 +243,17 @@ internal sealed class SegmentMaker : IDisposable
                 return 0;
             }
 
-            // If no segment is prepared, the writer will take the new one next. Make it large enough for the frame that
-            // the writer is waiting to write, even if that exceeds the normal WAL segment size.
-            return _prepared.Count > 0
-                ? _options.SegmentBytes
-                : Math.Max(_options.SegmentBytes, LengthFor(_waitingBytes, _options.Block));
+            return LengthOfNext(_options.SegmentBytes);
+        }
+    }
+
+    // If no segment is prepared, the writer will take the new one next. It must then be large enough for the frame that
+    // the writer is waiting to write, even if that exceeds the usual size.
+    private int LengthOfNext(int usualBytes)
+    {
+        lock (_gate)
+        {
+            return _prepared.Count > 0 ? usualBytes : Math.Max(usualBytes, LengthFor(_waitingBytes, _options.Block));
         }
     }
 
@@ -272,11 +281,12 @@ internal sealed class SegmentMaker : IDisposable
         // segments are not zero-filled first, which makes small writes slower to sync. So each request applies only to
         // the next SegmentsAhead + 2 segments.
         var wantsLinkable = _nextId <= LinkWantedAt + (uint)_options.SegmentsAhead + 2 && GrowthBytesMax is null;
-        if (wantsLinkable && TryAllocate(bytes))
+        var linkableBytes = LinkableBytes is { } usual ? LengthOfNext(usual) : bytes;
+        if (wantsLinkable && TryAllocate(linkableBytes))
         {
             var id = _nextId;
-            Finish(_files.Open(TempPath, writable: true), bytes, recycled: false, isLinkable: true);
-            _facts.Add(new StorageFact.SegmentCreated(id, bytes));
+            Finish(_files.Open(TempPath, writable: true), linkableBytes, recycled: false, isLinkable: true);
+            _facts.Add(new StorageFact.SegmentCreated(id, linkableBytes));
             return true;
         }
 

@@ -295,6 +295,16 @@ public sealed class Wal : IDisposable
         }
     }
 
+    /// <summary>Requests that the next few segments be linkable, and have this size. Background thread only.</summary>
+    internal void RequestLinkable(int segmentBytes)
+    {
+        lock (_segments.Gate)
+        {
+            _maker.LinkableBytes = segmentBytes;
+            _maker.LinkWantedAt = _segments.Newest;
+        }
+    }
+
     /// <summary>
     /// Limits the WAL's disk space; see <see cref="SegmentMaker.GrowthBytesMax"/>. Background thread only.
     /// </summary>

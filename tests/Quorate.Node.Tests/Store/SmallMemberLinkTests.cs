@@ -1,0 +1,96 @@
+using Quorate.Mvcc;
+using Quorate.Node.Tests.Members;
+using Quorate.Storage;
+using static Quorate.Node.Tests.Store.StoreSteps;
+
+namespace Quorate.Node.Tests.Store;
+
+/// <summary>Large values on a member with default settings and little memory, with real files and hard links.</summary>
+[Trait("Tier", "System")]
+public sealed class SmallMemberLinkTests : IDisposable
+{
+    private const long MiB = 1 << 20, UsualFileBytes = 16 * MiB;
+
+    private readonly string _root = Directory.CreateTempSubdirectory("quorate-small-").FullName;
+    private readonly TestCluster _cluster = TestCluster.OfList(1);
+    private readonly List<int> _sizes = [];
+
+    private TestNode Node => _cluster[1];
+
+    [TheoryNeeding(Needs.Linux)]
+    [InlineData(184, 650_000)]
+    [InlineData(256, 1_000_000)]
+    [InlineData(512, 300_000)]
+    public void Checkpoints_link_large_values_and_do_not_merge_their_segments(long limitMiB, int valueBytes)
+    {
+        Restart(limitMiB);
+        Put(valueBytes, totalBytes: 4 * UsualFileBytes);
+        var copiedBefore = SizesOf("*.seg").Sum();
+
+        Put(valueBytes, totalBytes: 3 * UsualFileBytes);
+
+        Assert.InRange(SizesOf("*.seg").Sum() - copiedBefore, 0, 3 * UsualFileBytes / 8);
+    }
+
+    [FactNeeding(Needs.Linux)]
+    public void WAL_files_of_another_limit_are_used_after_a_restart_and_the_largest_value_fits()
+    {
+        Restart(limitMiB: 184);
+        Put(valueBytes: 200_000, totalBytes: 4 * UsualFileBytes);
+        Assert.InRange(SizesOf("*.wal")[^1], 4 * MiB, 5 * MiB);
+        Put(CommandLimits.BytesMax - 100, totalBytes: 2 * MiB);
+
+        Restart(limitMiB: 1024);
+        Put(valueBytes: 200_000, totalBytes: 8 * MiB);
+        Assert.Equal(UsualFileBytes, SizesOf("*.wal")[^1]);
+
+        Restart(limitMiB: 184);
+        Put(valueBytes: 200_000, totalBytes: UsualFileBytes + (8 * MiB));
+        Assert.InRange(SizesOf("*.wal")[^1], 4 * MiB, 5 * MiB);
+        Assert.All(_sizes.Index(), put => Assert.True(ValueOf(put.Index, put.Item) == Get(Node, put.Index)));
+    }
+
+    [TheoryNeeding(Needs.Linux)]
+    [InlineData(15_000)]
+    [InlineData(1_400_000)]
+    public void Values_that_cannot_be_linked_keep_WAL_files_of_the_usual_size(int valueBytes)
+    {
+        Restart(limitMiB: 184);
+
+        Put(valueBytes, totalBytes: UsualFileBytes + MiB);
+
+        Assert.Equal([UsualFileBytes], SizesOf("*.wal").Distinct());
+    }
+
+    public void Dispose()
+    {
+        _cluster.Dispose();
+        Directory.Delete(_root, recursive: true);
+    }
+
+    private void Restart(long limitMiB)
+    {
+        Node.Stop();
+        Node.Seen = static _ => new RealFileSystem();
+        Node.MemoryLimitBytes = limitMiB * MiB;
+        Node.Options = new() { Name = Node.Name, DataDirectory = _root, InitialCluster = [new(Node.Name, [Node.Url])] };
+        Node.Start();
+        _cluster.UntilLed();
+    }
+
+    private void Put(int valueBytes, long totalBytes)
+    {
+        for (var bytes = 0L; bytes < totalBytes; bytes += valueBytes)
+        {
+            Run(_cluster, PutOf(_sizes.Count, valueBytes));
+            _sizes.Add(valueBytes);
+        }
+    }
+
+    // In the order of the files' ids.
+    private long[] SizesOf(string pattern) =>
+    [
+        .. Directory.GetFiles(_root, pattern, SearchOption.AllDirectories).Order(StringComparer.Ordinal)
+            .Select(static path => new FileInfo(path).Length),
+    ];
+}
