@@ -41,6 +41,9 @@ data-dir: /var/lib/quorate/data
 # The size limit of the store. The default is half of the data directory's file system, and at least 2 GiB.
 #quota-backend-bytes: 8GiB
 
+# The memory to plan with, if other services share this machine. The default is the unit's limit, or physical memory.
+#memory-limit-bytes: 2GiB
+
 # The cache for values read from disk, in addition to the page cache.
 #value-cache-bytes: 8MiB
 

@@ -40,16 +40,17 @@ internal sealed class GarbageLimit(
     /// Checks this process's heap after each tick, on the node loop. A burst of large values can fill the limit before
     /// a busy thread pool runs a timer, and a collection pauses the node loop on whichever thread it runs.
     /// </summary>
-    public static void Watch(IHostedMember member)
+    public static void Watch(IHostedMember member, long? limitBytes)
     {
-        if (ProcessMemory.FindLimitBytes() < SmallLimitBytes)
+        if (limitBytes < SmallLimitBytes)
         {
             NativeHeap.StopKeepingLargeBlocks();
         }
 
         var limit = new GarbageLimit(
             static () => GC.GetTotalMemory(forceFullCollection: false), MeasureSurvivors,
-            ProcessMemory.MeasureResidentShare, new IdleCollector.ProcessHeap().Collect, TimeProvider.System);
+            () => ProcessMemory.MeasureResidentShare(limitBytes), new IdleCollector.ProcessHeap().Collect,
+            TimeProvider.System);
         member.TryObserveStatus(limit.Check);
     }
 

@@ -65,7 +65,7 @@ internal sealed class ServeRun(ServeSettings start, bool verbose, TextWriter err
             var server = await StartAsync(loggers, stop.Token);
             using var collector = IdleCollector.Start(
                 server.Host, server.Services.Supervisor.TimersFor("idle garbage collection"));
-            GarbageLimit.Watch(server.Host);
+            GarbageLimit.Watch(server.Host, server.MemoryLimitBytes);
             var guest = Guest?.Invoke(server, stop.Token);
             await Task.WhenAny(server.Stopped, guest ?? parentGone);
             if (guest is not null)

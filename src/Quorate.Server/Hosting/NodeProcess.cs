@@ -93,7 +93,7 @@ internal sealed class NodeProcess : IAsyncDisposable
             Files = options.Files ?? (settings.InMemory ? new MemoryFileSystem() : new RealFileSystem()),
             LogDisk = static listener => new LogThread(listener),
             MeasureDisk = settings.InMemory ? null : () => DiskRoom.Measure(settings.DataDirectory),
-            MemoryLimitBytes = options.MemoryLimitBytes ?? ProcessMemory.FindLimitBytes(),
+            MemoryLimitBytes = options.FindMemoryLimitBytes(),
             Build = ProductVersion.Build,
             Transport = options.WrapTransport?.Invoke(transport) ?? transport,
             AnswerToHttp = StrayClients.RespondAtPeerPort(settings),

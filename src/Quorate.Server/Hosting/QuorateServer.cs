@@ -71,7 +71,7 @@ public sealed class QuorateServer : INodeControl, IAsyncDisposable
         var api = new HttpApi(_services, options, settings, tools, MustStop);
         _grpc = new GrpcApi(_services, options, time, _metrics, MustStop, loggers);
         _router = new Router(options.Web, api, _grpc);
-        listeners.Attach(_router, _grpc);
+        listeners.Attach(_router, _grpc, node.Host, _services.Puts);
         (_listener, _metricsListener, _progress) = (listeners.Client, listeners.Metrics, progress);
         progress.OnLoaded(_services.Health);
         supervisor.IncludeSharedWork();
@@ -89,6 +89,9 @@ public sealed class QuorateServer : INodeControl, IAsyncDisposable
 
     /// <summary>The member, across identity changes.</summary>
     internal IHostedMember Host => _node.Host;
+
+    /// <inheritdoc cref="ServerOptions.FindMemoryLimitBytes"/>
+    internal long? MemoryLimitBytes => _options.FindMemoryLimitBytes();
 
     /// <summary>The service layer, which all APIs share.</summary>
     internal ServiceLayer Services => _services;
@@ -220,7 +223,10 @@ public sealed class QuorateServer : INodeControl, IAsyncDisposable
 
     /// <summary>Returns a message for each invalid option.</summary>
     internal static string[] FindFaults(ServerOptions options, MemberOptions settings) =>
-        [.. options.Validate(), .. settings.Validate(), .. AdvertisedUrls.FindFaults(settings)];
+    [
+        .. options.Validate(), .. settings.Validate(), .. AdvertisedUrls.FindFaults(settings),
+        .. options.MemoryFaults(settings),
+    ];
 
     /// <summary>Publishes the URLs of the host's listeners, unless the node has client URLs already.</summary>
     internal void AdvertiseIfNone(IEnumerable<string> urls) =>

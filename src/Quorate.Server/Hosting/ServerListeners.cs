@@ -2,6 +2,7 @@ using Microsoft.Extensions.Logging;
 using Quorate.Node;
 using Quorate.Server.Api.Grpc;
 using Quorate.Server.Api.Http;
+using Quorate.Server.Services;
 
 namespace Quorate.Server;
 
@@ -16,6 +17,8 @@ internal sealed class ServerListeners : IDisposable
     private static readonly TimeSpan ProbeDelay = TimeSpan.FromMilliseconds(500);
     private Router? _router;
     private GrpcApi? _grpc;
+    private IHostedMember? _member;
+    private WriteThrottle? _puts;
 
     /// <summary>Takes ownership of the ports.</summary>
     public ServerListeners(
@@ -24,9 +27,10 @@ internal sealed class ServerListeners : IDisposable
     {
         var logger = loggers.CreateLogger("Quorate.Server");
         var strays = new StrayMembers(settings, TimeProvider.System, logger);
-        Connections = new ConnectionLimit(
-            MemoryBudget.Of(options.Limits.MemoryBudgetBytes), options.ConnectionsMax,
-            new RejectionLogger(logger, TimeProvider.System));
+        var budget = options.CreateBudget(settings, () => _member?.Space?.Memory.Status?.UsedBytes ?? 0);
+        Connections = new(budget, options.ConnectionsMax, new RejectionLogger(logger, TimeProvider.System))
+        {
+        };
         Client = Create(
             clientPorts,
             ApiHandlers.For(http => _router!.HandleAsync(http), head => _grpc!.Direct.Find(head), strays, logger));
@@ -68,8 +72,14 @@ internal sealed class ServerListeners : IDisposable
         }
     }
 
-    /// <summary>Supplies the APIs. Call it before <see cref="ClientListener.StartAsync"/>.</summary>
-    public void Attach(Router router, GrpcApi grpc) => (_router, _grpc) = (router, grpc);
+    /// <summary>Supplies the running node. Call it before <see cref="ClientListener.StartAsync"/>.</summary>
+    public void Attach(Router router, GrpcApi grpc, IHostedMember member, WriteThrottle puts)
+    {
+        _router = router;
+        _grpc = grpc;
+        _member = member;
+        _puts = puts;
+    }
 
     /// <inheritdoc/>
     public void Dispose()

@@ -29,7 +29,8 @@ public sealed record ClientLimits
     /// <summary>
     /// Gets the memory budget shared by all clients (<c>--memory-budget-bytes</c>), at least 32 MiB. If
     /// <see langword="null"/>, a quarter of the heap limit (or of physical memory) is shared by all nodes in the
-    /// process. The connections themselves may hold up to 1.9 times as much in addition.
+    /// process, but a node with <see cref="ServerOptions.MemoryLimitBytes"/> gets 3/16 of that for itself. The
+    /// connections themselves may hold up to 1.9 times as much in addition.
     /// </summary>
     public long? MemoryBudgetBytes { get; init; }
 

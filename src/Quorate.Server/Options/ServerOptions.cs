@@ -1,4 +1,5 @@
 using Quorate.Mvcc;
+using Quorate.Node;
 
 namespace Quorate.Server;
 
@@ -59,12 +60,13 @@ public sealed class ServerOptions
     internal Storage.IFileSystem? Files { get; init; }
 
     /// <summary>
-    /// Replaces the member's clock in tests: for revision times, leases, compaction pins and key reservations.
+    /// Replaces the member's clock in tests: for revision times, leases, compaction pins, key reservations and a
+    /// connection's wait for memory.
     /// </summary>
     internal TimeProvider? Clock { get; init; }
 
     /// <summary>Replaces the memory limit of the process, for tests.</summary>
-    internal long? MemoryLimitBytes { get; init; }
+    internal long? ProcessLimitBytes { get; init; }
 
     /// <summary>Wraps the peer transport, so that a test cluster can partition its nodes.</summary>
     internal Func<Node.IPeerTransport, Node.IPeerTransport>? WrapTransport { get; init; }
@@ -109,6 +111,14 @@ public sealed class ServerOptions
 
     /// <summary>Gets the maximum value of the <c>?timeout=</c> and <c>?wait=</c> parameters.</summary>
     public TimeSpan RequestTimeoutMax { get; init; } = TimeSpan.FromMinutes(10);
+
+    /// <summary>
+    /// Gets the memory that this node divides among its store, caches and requests (<c>--memory-limit-bytes</c>). It
+    /// must be at least 184 MiB with default settings, and at most the limit of the process. It changes no setting of
+    /// the process or its garbage collector.
+    /// </summary>
+    /// <value>The default, <see langword="null"/>, is the limit of the container, or else physical memory.</value>
+    public long? MemoryLimitBytes { get; init; }
 
     /// <summary>Gets the limits on client requests.</summary>
     public ClientLimits Limits { get; init; } = new();
@@ -169,4 +179,36 @@ public sealed class ServerOptions
             }
         }
     }
+
+    /// <summary>The memory that the node plans with; null if it is unknown.</summary>
+    internal long? FindMemoryLimitBytes() => MemoryLimitBytes ?? FindProcessLimitBytes();
+
+    /// <summary>The node's budget for requests. <c>measureStore</c> returns the lasting memory of its store.</summary>
+    internal MemoryBudget CreateBudget(MemberOptions settings, Func<long> measureStore) => MemoryLimitBytes is null
+        ? MemoryBudget.Of(Limits.MemoryBudgetBytes)
+        : MemoryBudget.Of(Limits.MemoryBudgetBytes, new MemoryPlan(settings, MemoryLimitBytes), measureStore);
+
+    /// <summary>Returns a message if the memory limit is too small for the member, or too large.</summary>
+    internal IEnumerable<string> MemoryFaults(MemberOptions settings)
+    {
+        if (MemoryLimitBytes is not { } limit || settings.Validate().Count > 0)
+        {
+            yield break;
+        }
+
+        var given = limit >= 1 << 20 ? $"{limit >> 20}MiB" : $"{limit} bytes";
+        var smallest = MemoryPlan.SmallestLimitBytes(settings);
+        if (limit < smallest)
+        {
+            yield return $"--memory-limit-bytes must be at least {smallest >> 20}MiB with these settings, not {given}";
+        }
+        else if (FindProcessLimitBytes() is { } most && limit >> 20 > most >> 20)
+        {
+            // The limit of the process is known only in whole MiB.
+            yield return $"--memory-limit-bytes must be at most {most >> 20}MiB, the memory limit of this process, "
+                + $"not {given}";
+        }
+    }
+
+    private long? FindProcessLimitBytes() => ProcessLimitBytes ?? ProcessMemory.FindLimitBytes();
 }

@@ -1,3 +1,5 @@
+using Quorate.Node;
+
 namespace Quorate.Server;
 
 /// <summary>
@@ -7,15 +9,14 @@ namespace Quorate.Server;
 internal sealed class MemoryBudget(long limit, Func<long>? measureHeadroom = null)
 {
     /// <summary>The smallest budget: it fits a few requests of the default maximum size.</summary>
-    public const long MinBytes = 32 << 20;
+    public const long MinBytes = MemoryPlan.RequestBudgetBytesMin;
 
     // Waiters are polled instead of notified, so that releasing memory costs only one atomic addition.
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(20);
 
-    // The default budget is a quarter of the heap limit. The rest is for the store, the log, peers, and garbage that
-    // has not been collected yet.
+    // The nodes that have no memory limit of their own share this.
     private static readonly MemoryBudget ProcessDefault =
-        new(Math.Max(MinBytes, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 4));
+        new(MemoryPlan.RequestBudgetOf(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes));
 
     private readonly Lock _gate = new();
     private List<Func<bool>> _waiters = [];
@@ -48,6 +49,21 @@ internal sealed class MemoryBudget(long limit, Func<long>? measureHeadroom = nul
 
     /// <summary>A budget of the given size; for null, the default one that all nodes of this process share.</summary>
     public static MemoryBudget Of(long? bytes) => bytes is { } given ? new MemoryBudget(given) : ProcessDefault;
+
+    /// <summary>The budget of a node with its own memory limit, which depends on nothing else in the process.</summary>
+    /// <param name="bytes">The configured size, or null for that of the plan.</param>
+    /// <param name="plan">The division of the node's limit.</param>
+    /// <param name="measureStore">Returns the lasting memory of the node's store.</param>
+    public static MemoryBudget Of(long? bytes, MemoryPlan plan, Func<long> measureStore)
+    {
+        MemoryBudget? budget = null;
+        budget = new MemoryBudget(bytes ?? plan.RequestBudgetBytes, MeasureHeadroom);
+        return budget;
+
+        // The resident memory would include the host's, so this adds up what the node itself holds.
+        long MeasureHeadroom() => ProcessMemory.HeadroomOf(
+            plan.LimitBytes!.Value, plan.FixedBytes + plan.ValueCacheBytes + measureStore() + budget!.Connections.Used);
+    }
 
     /// <summary>
     /// Returns the memory pressure threshold for <c>use</c>. Once the budget's total usage exceeds it, each connection
@@ -103,6 +119,10 @@ internal sealed class MemoryBudget(long limit, Func<long>? measureHeadroom = nul
             : holds() && done.TrySetResult());
         return done.Task;
     }
+
+    /// <summary>Waits for one round of polling, for a caller that tries to charge its bytes itself.</summary>
+    public Task WaitForNextPollAsync(CancellationToken cancellationToken) =>
+        WaitUntilAsync(static () => true, cancellationToken);
 
     private static bool IsDoneOrFailed(Func<bool> isDone)
     {

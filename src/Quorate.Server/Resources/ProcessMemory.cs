@@ -14,23 +14,26 @@ internal static class ProcessMemory
     private static long _measureAgainAt;
 
     /// <summary>
-    /// How far resident memory is below three quarters of the limit; negative if it is above. The last quarter is kept
+    /// How far the used memory is below three quarters of a limit; negative if it is above. The last quarter is kept
     /// for requests.
     /// </summary>
+    public static long HeadroomOf(long limitBytes, long usedBytes) => (limitBytes / 4 * 3) - usedBytes;
+
+    /// <summary>The <see cref="HeadroomOf"/> this process's resident memory.</summary>
     public static long MeasureHeadroomBytes()
     {
         if (Environment.TickCount64 is var now && now >= Volatile.Read(ref _measureAgainAt)
             && LimitBytes.Value is { } limit)
         {
             Volatile.Write(ref _measureAgainAt, now + ReuseMilliseconds);
-            Volatile.Write(ref _headroomBytes, (limit / 4 * 3) - Environment.WorkingSet);
+            Volatile.Write(ref _headroomBytes, HeadroomOf(limit, Environment.WorkingSet));
         }
 
         return Volatile.Read(ref _headroomBytes);
     }
 
-    /// <summary>The share of the limit that is resident now; 0 if the limit is unknown.</summary>
-    public static double MeasureResidentShare() => (double)Environment.WorkingSet / LimitBytes.Value ?? 0;
+    /// <summary>The share of a limit that is resident now; 0 if the limit is unknown.</summary>
+    public static double MeasureResidentShare(long? limitBytes) => (double)Environment.WorkingSet / limitBytes ?? 0;
 
     /// <summary>
     /// The limit of the container, cgroup or job object, or else physical memory; null if the runtime does not know it.

@@ -68,6 +68,7 @@ public sealed class SettingTableTests : IDisposable
     [InlineData("snapshot-count", "SnapshotCount", "0", "100000")]
     [InlineData("snapshot-send-rate", "SnapshotSendBytesPerSecond", "0", "9223372036854775807")]
     [InlineData("memory-budget-bytes", "Limits:MemoryBudgetBytes", "0", "null")]
+    [InlineData("memory-limit-bytes", "MemoryLimitBytes", "0", "null")]
     [InlineData("auto-compaction-retention", "History:Period", "0", "null")]
     [InlineData("max-request-bytes", "Limits:RequestBytes", "64MiB", "67108864")]
     public void Boundary_values_mean_the_same_in_flags_and_configuration(

@@ -47,7 +47,7 @@ public sealed class ConfigurationTests
               "ClientTls": { "CertFile": "a.pem", "KeyFile": "a.key", "MaxVersion": "TLS1.2" },
               "Auth": { "Jwt": { "SignMethod": "RS256", "PrivateKeyFile": "jwt.key" } },
               "Join": { "Targets": "b:1, c:1", "User": "root", "Password": " secret" },
-              "ValueCacheBytes": 8, "SnapshotSendBytesPerSecond": 9,
+              "ValueCacheBytes": 8, "SnapshotSendBytesPerSecond": 9, "MemoryLimitBytes": "256MiB",
               "Web": { "Hosts": ["kv.example"] }, "Limits": { "RequestBytes": 4000000 }
             }
             """,
@@ -58,6 +58,7 @@ public sealed class ConfigurationTests
         Assert.Equal(["https://10.0.0.1:1", "http://10.0.0.1:2"], server.ListenClientUrls);
         Assert.Equal((2000, 250), (member.ElectionTimeout.TotalMilliseconds, member.HeartbeatInterval.Milliseconds));
         Assert.Equal((8, 9), (member.ValueCacheBytes, member.SnapshotSendBytesPerSecond));
+        Assert.Equal(256 << 20, server.MemoryLimitBytes);
         Assert.Equal(new Node.HistoryKept(Period: null, 7), member.History);
         Assert.Equal(Path.Combine(Root, "a.pem"), server.ClientTls.CertFile);
         Assert.Equal(SslProtocols.Tls12, server.ClientTls.MaxVersion);
@@ -116,6 +117,9 @@ public sealed class ConfigurationTests
     [InlineData(""" "ListenPeerUrls": "http://0.0.0.0:1" """, "peers cannot connect to http://0.0.0.0:1")]
     [InlineData(""" "ListenClientUrls": "ftp://a:1" """, "listen client URL 'ftp://a:1'")]
     [InlineData(""" "InitialCluster": "default=http://a:1", "Join": { "Targets": "b:1" } """, "used together")]
+    [InlineData(""" "MemoryLimitBytes": "half" """, "Quorate:MemoryLimitBytes must be a number of bytes")]
+    [InlineData(""" "MemoryLimitBytes": 512 """, "MemoryLimitBytes must be at least 184MiB")]
+    [InlineData(""" "MemoryLimitBytes": "900TiB" """, "MemoryLimitBytes must be at most")]
     [InlineData(""" "max-txn-ops": 5 """, "Did you mean Limits:TxnOperations?")]
     [InlineData(""" "Backup": { "Interval": "1ms" } """, "Backup:Interval must be from 1s")]
     [InlineData(""" "Backup": { "ChangesInterval": "1ms" } """, "Backup:ChangesInterval must be from 1s")]

@@ -36,6 +36,7 @@ public sealed class MemoryPlanTests
             // Deleting all keys adds a tombstone for each, but no index entries.
             Assert.True(plan.HeadroomBytes >= plan.StoreBytes / 100 * 70);
             Assert.True(plan.HeadroomBytes >= Math.Max(plan.ValueBytes, MemoryBudget.MinBytes));
+            Assert.True(cacheMiB > 8 || plan.HeadroomBytes >= plan.RequestBudgetBytes);
             Assert.True(plan.SharedCacheBytes <= plan.StoreBytes + plan.ValueCacheBytes);
         });
     }
@@ -61,6 +62,22 @@ public sealed class MemoryPlanTests
         var plan = new MemoryPlan(OptionsOf(), limit);
 
         Assert.Equal((64 * MiB, OptionsOf().EntryCacheBytes), (plan.BurstBytes, plan.EntryCacheBytes));
+    }
+
+    [Theory]
+    [InlineData(184, null, 4736)]
+    [InlineData(256, null, 8320)]
+    [InlineData(512, null, null)]
+    [InlineData(1024, null, null)]
+    [InlineData(184, 16, null)]
+    public void WAL_files_for_large_values_are_smaller_below_512_MiB_unless_their_size_is_set(
+        long limitMiB, int? setMiB, int? fileKiB)
+    {
+        var options = setMiB is { } set
+            ? new MemberOptions { Name = "n1", DataDirectory = "/data", InitialCluster = [], SegmentBytes = set << 20 }
+            : OptionsOf();
+
+        Assert.Equal(fileKiB << 10, new MemoryPlan(options, limitMiB * MiB).LinkedWalFileBytes);
     }
 
     // With 1 GiB, the threshold is 444 MiB, values may take 96, and the headroom is 348.
@@ -102,6 +119,7 @@ public sealed class MemoryPlanTests
             static plan => plan.FixedBytes, static plan => plan.ValueBytes,
             static plan => plan.LogBytes + plan.EntryCacheBytes, static plan => plan.ValueCacheBytes,
             static plan => plan.StoreBytes, static plan => plan.HeadroomBytes,
+            static plan => plan.RequestBudgetBytes,
         ];
 
         Assert.All(rows, row => Assert.Contains(

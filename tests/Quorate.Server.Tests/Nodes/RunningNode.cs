@@ -164,7 +164,7 @@ internal class RunningNode : IAsyncDisposable
         PeerTls = PeerTls,
         Join = Join,
         Compat = Compat,
-        MemoryLimitBytes = MemoryLimitBytes,
+        ProcessLimitBytes = MemoryLimitBytes,
         AuditLogFile = AuditLogFile,
         Backup = Backup,
         Files = Files,

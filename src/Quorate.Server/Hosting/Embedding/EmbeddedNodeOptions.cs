@@ -120,6 +120,14 @@ public sealed class EmbeddedNodeOptions
     /// <summary>Gets or sets the disk space to keep free. The default is 1 GiB, and at most 5% of the disk.</summary>
     public long DiskReserveBytes { get; set; } = Member.DiskReserveBytes;
 
+    /// <summary>
+    /// Gets or sets this node's share of the process's memory, which it divides among its store, caches and requests.
+    /// It must be at least 184 MiB with default settings, or 280 MiB with <see cref="InMemory"/>. It changes no setting
+    /// of the process or its garbage collector.
+    /// </summary>
+    /// <value>By default, the node plans with the whole limit of the container, or else physical memory.</value>
+    public long? MemoryLimitBytes { get; set; }
+
     /// <summary>Gets or sets the size of the cache for values read from disk. The default is 8 MiB.</summary>
     public long ValueCacheBytes { get; set; } = Member.ValueCacheBytes;
 
@@ -297,6 +305,7 @@ public sealed class EmbeddedNodeOptions
             Backup = BackupUrl.IsUrl(Backup.Directory) ? Backup : Backup with { Directory = Full(Backup.Directory) },
             Web = Web,
             Compat = Compat,
+            MemoryLimitBytes = MemoryLimitBytes,
             Limits = Limits,
             BodyBytesMax = 2 * Math.Clamp(Limits.RequestBytes, CommandLimits.BytesMax, int.MaxValue / 2),
             ConnectionsMax = ConnectionsMax,

@@ -134,6 +134,9 @@ internal static class SettingTable
         Row("disk-reserve-bytes", "DiskReserveBytes", Size,
             "Reject puts when less disk space is free; capped at 5% of the disk.",
             (o, v) => o.DiskReserveBytes = v, o => o.DiskReserveBytes),
+        Row("memory-limit-bytes", "MemoryLimitBytes", Size.ZeroIsDefault(),
+            "Memory to divide among the store, caches and requests; at least 184MiB.",
+            (o, v) => o.MemoryLimitBytes = v) with { DerivedDefault = "the container's limit, or physical memory" },
         Row("value-cache-bytes", "ValueCacheBytes", Size, "Minimum cache for values read from disk; 0 disables it.",
             (o, v) => o.ValueCacheBytes = v, o => o.ValueCacheBytes),
         Row("scrub-interval", "ScrubInterval", Duration, "How often to verify all stored data in the background.",
@@ -199,7 +202,7 @@ internal static class SettingTable
             "Memory for the requests and responses of all clients.",
             (o, v) => o.Limits = o.Limits with { MemoryBudgetBytes = v }) with
         {
-            DerivedDefault = "1/4 of the heap limit",
+            DerivedDefault = "3/16 of --memory-limit-bytes if set, or 1/4 of the heap limit",
         },
         Row("grpc-keepalive-interval", "Limits:KeepAliveInterval", Duration.ZeroIs(TimeSpan.MaxValue),
             "Ping a client after it has been idle this long; 0 disables pings.",
