@@ -30,6 +30,8 @@ internal sealed class ServerListeners : IDisposable
         var budget = options.CreateBudget(settings, () => _member?.Space?.Memory.Status?.UsedBytes ?? 0);
         Connections = new(budget, options.ConnectionsMax, new RejectionLogger(logger, TimeProvider.System))
         {
+            ArePutsDraining = () => _puts is { IsDraining: true },
+            Time = options.Clock ?? TimeProvider.System,
         };
         Client = Create(
             clientPorts,

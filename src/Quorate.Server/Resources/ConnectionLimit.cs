@@ -27,6 +27,12 @@ internal sealed class ConnectionLimit(MemoryBudget budget, int max, RejectionLog
     /// <summary>How many connections were rejected because of the connection limit or the memory budget.</summary>
     public long Rejections => Volatile.Read(ref _rejections);
 
+    /// <summary>Returns whether puts are waiting for their turn, and will soon free their part of the budget.</summary>
+    public Func<bool> ArePutsDraining { get; init; } = static () => false;
+
+    /// <summary>The clock that limits how long a connection waits for those puts.</summary>
+    public TimeProvider Time { get; init; } = TimeProvider.System;
+
     /// <summary>Admits or rejects a new connection. Dispose the result when the connection has closed.</summary>
     /// <param name="tlsBytes">The memory that the connection's TLS state holds.</param>
     /// <param name="abort">Closes the connection at once.</param>
@@ -101,6 +107,12 @@ internal sealed class Admission(
     /// The error returned to requests on a rejected connection, which is closed soon; null if it was admitted.
     /// </summary>
     public Failure? Rejection { get; init; }
+
+    /// <summary>Whether a request that does not fit in the memory budget will probably fit soon.</summary>
+    public bool ExpectsMemory => limit?.ArePutsDraining() == true;
+
+    /// <inheritdoc cref="ConnectionLimit.Time"/>
+    public TimeProvider Time => limit?.Time ?? TimeProvider.System;
 
     /// <summary>Lowers the charge, which assumes HTTP/1.1 until the protocol is known.</summary>
     public void OnHttp2()

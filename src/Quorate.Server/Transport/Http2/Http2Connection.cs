@@ -46,6 +46,7 @@ internal sealed class Http2Connection
     private readonly ClientLimits _limits;
     private readonly Http2Sender _sender;
     private readonly Http2Receiver _receiver;
+    private readonly MemoryWait _memoryWait;
     private readonly SocketThreadQueue? _turns;
     private CancellationTokenSource? _busy;
     private int _recentReads;
@@ -74,7 +75,8 @@ internal sealed class Http2Connection
             IsTls = socket is SslStream,
             Certificate = certificate,
         };
-        _receiver = new Http2Receiver(client, handlers);
+        _memoryWait = new MemoryWait(() => admission.ExpectsMemory, admission.Time);
+        _receiver = new Http2Receiver(client, handlers, _memoryWait);
     }
 
     /// <summary>The client connection preface.</summary>
@@ -249,6 +251,13 @@ internal sealed class Http2Connection
                 (isCostly, mustYield) = (!mustYield, false);
                 ChargeBuffers();
                 await Task.Yield();
+                if (_memoryWait.IsWaiting)
+                {
+                    // The client is not silent, so its keepalive must not time out.
+                    Interlocked.Increment(ref _recentReads);
+                    await _unsent.Account.Budget.WaitForNextPollAsync(_sender.Closed);
+                }
+
                 while (_sender.IsBackedUp)
                 {
                     await Task.Delay(ReadPause, _sender.Closed);
@@ -280,14 +289,20 @@ internal sealed class Http2Connection
     }
 
     // Processes the received frames. Returns false if it stops early because the connection has used up its time slice,
-    // or the client is not reading its responses.
+    // the client is not reading its responses, or a frame waits for memory.
     private bool TryTakeFrames(long since)
     {
         using var burst = Burst.Begin();
         var streamBefore = _receiver.LastStreamId;
         for (var count = 1; Frame.TryRead(_input.Filled, out var frame); count++)
         {
-            _receiver.Take(frame);
+            if (!_receiver.TryTake(frame))
+            {
+                _memoryWait.OnPostponed();
+                return false;
+            }
+
+            _memoryWait.OnTaken();
             _input.Used(Frame.HeadBytes + frame.Payload.Length);
             if ((count % FramesPerClockRead == 1 && Burst.IsSliceOver(since)) || _sender.IsBackedUp)
             {

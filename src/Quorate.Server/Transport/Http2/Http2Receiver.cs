@@ -5,7 +5,7 @@ using System.Runtime.InteropServices;
 namespace Quorate.Server.Transport.Http2;
 
 /// <summary>Processes one connection's frames in order, and dispatches its requests to handlers (RFC 9113).</summary>
-internal sealed class Http2Receiver(Http2Client client, Http2Handlers handlers)
+internal sealed class Http2Receiver(Http2Client client, Http2Handlers handlers, MemoryWait memoryWait)
 {
     // The largest request body that is buffered for the fast path, which bypasses Grpc.AspNetCore. A larger one needs
     // window updates, which only a RequestPipe sends.
@@ -24,6 +24,9 @@ internal sealed class Http2Receiver(Http2Client client, Http2Handlers handlers)
 
     // The latest unary call. The next DATA frame is usually its body, which then needs no lookup under a lock.
     private Http2Stream? _awaitingBody;
+
+    // Whether the next frame is a HEADERS frame that is already decoded, and waits for memory.
+    private bool _isOpenPostponed;
     private bool _hasSettings;
     private int _received;
     private long _grantedAtMs = Environment.TickCount64;
@@ -34,9 +37,9 @@ internal sealed class Http2Receiver(Http2Client client, Http2Handlers handlers)
     /// <summary>The memory that is kept for header blocks.</summary>
     public int HeaderBytes => _decoder.HeldBytes + _lastBlock.Capacity + (_block?.Bytes.Capacity ?? 0);
 
-    /// <summary>Processes one frame.</summary>
+    /// <summary>Processes one frame. Returns false if it waits for memory, and must be passed again.</summary>
     /// <exception cref="Http2Exception">The frame causes a connection error.</exception>
-    public void Take(in Frame frame)
+    public bool TryTake(in Frame frame)
     {
         Require(_hasSettings || frame.Type == FrameType.Settings, "the first frame must be SETTINGS");
         Require(
@@ -47,11 +50,10 @@ internal sealed class Http2Receiver(Http2Client client, Http2Handlers handlers)
             case FrameType.Data or FrameType.Reset or FrameType.WindowUpdate when frame.StreamId > LastStreamId:
                 throw new Http2Exception(Http2Error.Protocol, "frame received for an idle stream");
             case FrameType.Data:
-                OnData(frame);
-                break;
+                return TryTakeData(frame);
             case FrameType.Headers when frame.Has(FrameFlags.EndHeaders):
-                OnBlock(frame.StreamId, frame.ReadContent(), frame.Has(FrameFlags.EndStream));
-                break;
+                return TryTakeBlock(
+                    frame.StreamId, frame.ReadContent(), frame.Has(FrameFlags.EndStream), memoryWait.IsAllowed);
             case FrameType.Headers:
                 _block = new UnfinishedBlock(frame.StreamId, [.. frame.ReadContent()], frame.Has(FrameFlags.EndStream));
                 break;
@@ -75,6 +77,8 @@ internal sealed class Http2Receiver(Http2Client client, Http2Handlers handlers)
                 _sender.OnPingAcknowledged(frame.Payload);
                 break;
         }
+
+        return true;
     }
 
     private static void Require(bool condition, string otherwise) =>
@@ -113,12 +117,18 @@ internal sealed class Http2Receiver(Http2Client client, Http2Handlers handlers)
         if (frame.Has(FrameFlags.EndHeaders))
         {
             _block = null;
-            OnBlock(block.StreamId, CollectionsMarshal.AsSpan(block.Bytes), block.EndsStream);
+            TryTakeBlock(block.StreamId, CollectionsMarshal.AsSpan(block.Bytes), block.EndsStream, mayWait: false);
         }
     }
 
-    private void OnBlock(int id, ReadOnlySpan<byte> block, bool endsStream)
+    private bool TryTakeBlock(int id, ReadOnlySpan<byte> block, bool endsStream, bool mayWait)
     {
+        if (_isOpenPostponed)
+        {
+            // Decoding the block again would change the HPACK state again.
+            return TryOpen(id, endsStream, mayWait);
+        }
+
         // Decode even for a rejected stream, because later blocks depend on the HPACK state.
         Read(block);
         if (id > LastStreamId)
@@ -129,14 +139,17 @@ internal sealed class Http2Receiver(Http2Client client, Http2Handlers handlers)
             }
 
             LastStreamId = id;
-            Open(id, endsStream);
+            return TryOpen(id, endsStream, mayWait);
         }
-        else if (_sender.FindReceiving(id) is { } stream)
+
+        if (_sender.FindReceiving(id) is { } stream)
         {
             // Request trailers are validated and then ignored.
             Require(endsStream && !_fields.Exists(static field => field.Name.StartsWith(':')), "invalid trailers");
-            Pass(stream, [], isEnd: true);
+            Pass(stream, [], isEnd: true, TryHold(stream, bytes: 0));
         }
+
+        return true;
     }
 
     // Decodes a request's header block. A busy client repeats the same block, so the last decoded headers are reused if
@@ -154,12 +167,13 @@ internal sealed class Http2Receiver(Http2Client client, Http2Handlers handlers)
         }
     }
 
-    private void Open(int id, bool endsStream)
+    // Opens or rejects a stream. Returns false if it waits for memory instead.
+    private bool TryOpen(int id, bool endsStream, bool mayWait)
     {
         if (_last.Head is not { } head)
         {
             _sender.Reject(id, Http2Error.Protocol);
-            return;
+            return true;
         }
 
         var stream = new Http2Stream(id, head, client.Unsent.Account)
@@ -168,47 +182,70 @@ internal sealed class Http2Receiver(Http2Client client, Http2Handlers handlers)
             Deadline = _last.Timeout is { } timeout ? DateTime.UtcNow + timeout : DateTime.MaxValue,
             IsRequestWhole = endsStream,
         };
-        if (!_sender.TryOpen(stream, client.Rejection))
+        var result = _sender.Open(stream, client.Rejection, mayWait);
+        _isOpenPostponed = result == OpenResult.Postponed;
+        if (result != OpenResult.Opened)
         {
-            return;
+            return result == OpenResult.Rejected;
         }
 
         if (endsStream || stream.Direct is null or { IsStreaming: true })
         {
-            Pass(stream, [], endsStream);
+            Pass(stream, [], endsStream, TryHold(stream, bytes: 0));
         }
         else
         {
             _awaitingBody = stream;
         }
+
+        return true;
     }
 
-    private void OnData(in Frame frame)
+    private bool TryTakeData(in Frame frame)
     {
-        // Always replenish the connection window, so that one unread request body cannot block the others.
-        var hasProgressed = (_received % ProgressBytesMin) + frame.Payload.Length >= ProgressBytesMin;
-        _received += frame.Payload.Length;
+        var content = frame.ReadContent();
+        (var latest, _awaitingBody) = (_awaitingBody, null);
+        var isForLatest = latest is { IsClosed: false, IsRequestWhole: false } && latest.Id == frame.StreamId;
+        if ((isForLatest ? latest : _sender.FindReceiving(frame.StreamId)) is not { } stream)
+        {
+            Replenish(frame.Payload.Length);
+            return true;
+        }
+
+        // Ask first, because the last waiting put may free its memory just after the charge has failed.
+        var mayWait = !stream.IsOverBudget && memoryWait.IsAllowed;
+        var fits = TryHold(stream, content.Length);
+        if (!fits && mayWait)
+        {
+            return false;
+        }
+
+        Replenish(frame.Payload.Length);
+        Pass(stream, content, frame.Has(FrameFlags.EndStream), fits);
+        if (frame.Payload.Length - content.Length is var padding and > 0)
+        {
+            _sender.Grant(stream, padding);
+        }
+
+        return true;
+    }
+
+    // Always replenishes the connection window, so that one unread request body cannot block the others.
+    private void Replenish(int bytes)
+    {
+        var hasProgressed = (_received % ProgressBytesMin) + bytes >= ProgressBytesMin;
+        _received += bytes;
         if (_received >= RequestPipe.WideBytes / 2
             || (hasProgressed && Environment.TickCount64 - _grantedAtMs >= ProgressIntervalMs))
         {
             _sender.Grant(null, _received);
             (_received, _grantedAtMs) = (0, Environment.TickCount64);
         }
-
-        var content = frame.ReadContent();
-        (var latest, _awaitingBody) = (_awaitingBody, null);
-        var isForLatest = latest is { IsClosed: false, IsRequestWhole: false } && latest.Id == frame.StreamId;
-        if ((isForLatest ? latest : _sender.FindReceiving(frame.StreamId)) is { } stream)
-        {
-            Pass(stream, content, frame.Has(FrameFlags.EndStream));
-            if (frame.Payload.Length - content.Length is var padding and > 0)
-            {
-                _sender.Grant(stream, padding);
-            }
-        }
     }
 
-    private void Pass(Http2Stream stream, ReadOnlySpan<byte> bytes, bool isEnd)
+    private bool TryHold(Http2Stream stream, int bytes) => !stream.IsOverBudget && _sender.TryHold(stream, bytes);
+
+    private void Pass(Http2Stream stream, ReadOnlySpan<byte> bytes, bool isEnd, bool fits)
     {
         stream.Received += bytes.Length;
         if (stream.Head.ContentLength is { } size && (isEnd ? stream.Received != size : stream.Received > size))
@@ -217,7 +254,6 @@ internal sealed class Http2Receiver(Http2Client client, Http2Handlers handlers)
             return;
         }
 
-        var fits = !stream.IsOverBudget && _sender.TryHold(stream, bytes.Length);
         stream.IsRequestWhole = isEnd;
         if (!fits)
         {

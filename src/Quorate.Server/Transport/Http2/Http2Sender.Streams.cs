@@ -1,5 +1,15 @@
 namespace Quorate.Server.Transport.Http2;
 
+/// <summary>What became of a new stream.</summary>
+internal enum OpenResult
+{
+    Opened,
+    Rejected,
+
+    /// <summary>The stream waits for memory, and nothing has changed.</summary>
+    Postponed,
+}
+
 /// <content>
 /// The lifecycle of streams and the connection. A stream counts toward the limit until it is closed and its handler has
 /// returned, so resetting streams does not allow more work (CVE-2023-44487).
@@ -39,7 +49,8 @@ internal sealed partial class Http2Sender
     /// <summary>Accepts a new stream, or rejects it without processing it.</summary>
     /// <param name="stream">The stream.</param>
     /// <param name="rejection">If not null, the connection was not admitted, and the stream gets this error.</param>
-    public bool TryOpen(Http2Stream stream, Failure? rejection)
+    /// <param name="mayWait">Whether to postpone a stream that does not fit in the memory budget.</param>
+    public OpenResult Open(Http2Stream stream, Failure? rejection, bool mayWait)
     {
         lock (_gate)
         {
@@ -47,20 +58,26 @@ internal sealed partial class Http2Sender
                 || _streams - _open.Count >= Math.Max(_streamsMax, LateHandlersMin))
             {
                 Reject(stream.Id, Http2Error.RefusedStream);
-                return false;
+                return OpenResult.Rejected;
+            }
+
+            var isAdmitted = (rejection is null && TryChargeCall(stream)) || TryExempt(stream);
+            if (!isAdmitted && mayWait)
+            {
+                return OpenResult.Postponed;
             }
 
             _lastTaken = stream.Id;
-            if ((rejection is not null || !TryChargeCall(stream)) && !TryExempt(stream))
+            if (!isAdmitted)
             {
                 Reject(stream, rejection ?? Account.Reject());
-                return false;
+                return OpenResult.Rejected;
             }
 
             _open.Add(stream.Id, stream);
             _streams++;
             ExpireAt(stream.Deadline);
-            return true;
+            return OpenResult.Opened;
         }
     }
 
