@@ -6,8 +6,8 @@ namespace Quorate.Checks;
 internal sealed record RunCost(int Rejected, long? WrittenBytes)
 {
     // Timing decides how many versions a compaction discards before a checkpoint saves them, and what is still unsaved
-    // at the end. See docs/internals/checks.md.
-    private const int WrittenMarginPercent = 25;
+    // at the end. Repeated runs differ by about 2%.
+    private const int WrittenMarginPercent = 10;
 
     /// <summary>Describes each way in which this run was worse. Rejections have no margin.</summary>
     public IEnumerable<string> FindRegressions(RunCost earlier)
