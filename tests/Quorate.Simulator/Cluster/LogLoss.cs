@@ -6,7 +6,8 @@ namespace Quorate.Simulator;
 /// Deletes a follower's log while only that follower and the leader hold the latest acknowledged writes. The leader
 /// then crashes before it can replicate them again. If the follower now voted or campaigned as if its log had always
 /// been empty, those writes would be lost. Sometimes the follower also loses the newer of the two slots on disk that
-/// store its term and vote. It must then not start until that slot is restored.
+/// store its term and vote. It must then not start until that slot is restored. Sometimes it loses only the newest
+/// files of its log, so that the rest looks like a complete log.
 /// </summary>
 internal sealed class LogLoss(SimCluster cluster, SimRandom random)
 {
@@ -45,8 +46,7 @@ internal sealed class LogLoss(SimCluster cluster, SimRandom random)
 
     private void LoseLog(SimNode leader, SimNode victim)
     {
-        var withSlot = cluster.Plan.Has(FaultKind.SlotLost) && random.Chance(0.3);
-        if (cluster.Atlas.TryHarm(victim) && victim.TryLoseLog(withSlot))
+        if (cluster.Atlas.TryHarm(victim) && TryDamage(victim))
         {
             _victim = victim;
             var isHalfBack = random.Chance(0.7);
@@ -60,6 +60,17 @@ internal sealed class LogLoss(SimCluster cluster, SimRandom random)
             End();
             LeaveBehind();
         });
+    }
+
+    private bool TryDamage(SimNode victim)
+    {
+        var withSlot = cluster.Plan.Has(FaultKind.SlotLost) && random.Chance(0.3);
+        if (!withSlot && random.Chance(0.3))
+        {
+            return victim.TryDeleteNewestSegment(withLater: random.Chance(0.5));
+        }
+
+        return victim.TryLoseLog(withSlot);
     }
 
     private SimNode? FindLeader() =>

@@ -87,6 +87,34 @@ internal sealed partial class SimNode
     }
 
     /// <summary>
+    /// Kills the process and deletes the WAL segment with the newest durable frame. <paramref name="withLater"/> also
+    /// deletes the preallocated ones. Returns false if no frame has been written.
+    /// </summary>
+    public bool TryDeleteNewestSegment(bool withLater)
+    {
+        if (_segmentOfNewest is not { } newest || !Disk.Exists(newest))
+        {
+            return false;
+        }
+
+        Kill(withPower: true);
+        _cluster.Trace(this, $"loses {newest}{(withLater ? " and the later segments" : "")}");
+        var folder = SimDisk.Parent(newest);
+        var id = WalSegment.IdOf(Path.GetFileName(newest));
+        foreach (var name in Disk.List(folder))
+        {
+            if (WalSegment.IdOf(name) == id || (withLater && WalSegment.IdOf(name) > id))
+            {
+                Disk.Delete($"{folder}/{name}");
+            }
+        }
+
+        Disk.SyncDirectory(folder);
+        NoteRot(FaultKind.LogLost);
+        return true;
+    }
+
+    /// <summary>
     /// Restores the copy of the term and vote that <c>TryLoseLog</c> destroyed. The copy is still current, because the
     /// member exited at startup without changing anything.
     /// </summary>
