@@ -8,8 +8,8 @@ internal sealed class PreviousRelease(string commit)
     /// <summary>The latest build with a lower feature level than this one's.</summary>
     public static PreviousRelease LowerLevel { get; } = new("03e9629b6a0482d837b8dcd15ded6159c987320a");
 
-    /// <summary>Version 0.1.0.</summary>
-    public static PreviousRelease Latest { get; } = new("d760a76c2226d3126ec30a4adec48c4f59831764");
+    /// <summary>Version 0.2.0.</summary>
+    public static PreviousRelease Latest { get; } = new("ad42c2c6f7f34ebf7ed2f7347f9858f5188be9ec");
 
     public Build Build => new(["dotnet", Path.Combine(Folder, "quorate.dll"), "serve"]);
 
