@@ -36,12 +36,16 @@ public sealed class DamageException : StorageException
         What = what;
     }
 
-    /// <summary>Creates the exception with a sentence about what to try before the usual advice.</summary>
-    internal DamageException(string path, long offset, string what, string firstStep)
-        : base(path, $"{path} is damaged at offset {offset}: {what}. {firstStep} {Advice}", inner: null)
+    /// <summary>Creates the exception for a WAL that ends too early, where the file after it is missing.</summary>
+    internal DamageException(string path, long offset, string what, string missingPath)
+        : base(
+            path,
+            $"WAL file {missingPath} is missing. If it was moved, or left out of a copy of this directory, put it back "
+            + $"and start again. Without it, the WAL ends at offset {offset} of {path}: {what}. {Advice}",
+            inner: null)
     {
         Offset = offset;
-        What = what;
+        What = $"{what}, and WAL file {System.IO.Path.GetFileName(missingPath)} is missing";
     }
 
     /// <summary>Where the damage begins, in bytes.</summary>

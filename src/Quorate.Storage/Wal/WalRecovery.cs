@@ -413,9 +413,7 @@ internal sealed partial class WalRecovery(IFileSystem files, string directory, L
             return new DamageException(path, _position, what);
         }
 
-        return new DamageException(
-            path, _position, $"{what}, and WAL file {WalSegment.NameOf(missing)} is missing",
-            firstStep: "If that file was moved, or left out of a copy of this directory, put it back and start again.");
+        return new DamageException(path, _position, what, Path.Join(directory, WalSegment.NameOf(missing)));
     }
 
     // Makes the recovered log durable by syncing its directory and rewriting its last frame. Having read the log is not

@@ -16,7 +16,9 @@ public sealed class MissingWalFileTests
         Kill(node);
         node.Files.Rename(path, "moved");
 
-        Assert.Contains("put it back", Assert.Throws<DamageException>(() => node.Start()).Message);
+        var message = Assert.Throws<DamageException>(() => node.Start()).Message;
+        Assert.StartsWith($"WAL file {path} is missing.", message);
+        Assert.Contains("put it back", message);
 
         node.Files.Rename("moved", path);
         node.Start();
