@@ -61,9 +61,9 @@ internal static class HandshakeValidator
                 RefusedBecause.EarlierProcess, $"{own} is still connected to an earlier process of {other}"),
             Succession.NotAtAddress => Reject(
                 RefusedBecause.EarlierProcess,
-                $"\"{own.Name}\" does not find this process at the peer URL of \"{other.Name}\", where an earlier one "
-                + "seems to be paused. If that one is the member, resume it and stop this one. Otherwise stop it, and "
-                + "make the URL lead to this one"),
+                $"\"{own.Name}\" does not accept this new process as \"{other.Name}\", because the previous one seems "
+                + "to be paused at the member's peer URL. To keep the paused process, resume it and stop the new one. "
+                + "To move the member, make the URL lead to the new process and stop the paused one"),
             Succession.Twin => Reject(
                 RefusedBecause.Twin,
                 $"two processes have run as \"{other.Name}\" on copies of the same data directory. \"{own.Name}\" "
