@@ -18,6 +18,9 @@ internal static partial class ServerLog
         + "(--max-connections).")]
     public static partial void ClientLimitsSet(this ILogger logger, long budgetMiB, int connections);
 
+    [LoggerMessage(2075, LogLevel.Information, "Memory limit: {LimitMiB} MiB (--memory-limit-bytes).")]
+    public static partial void MemoryLimitSet(this ILogger logger, long limitMiB);
+
     [LoggerMessage(2071, LogLevel.Warning,
         "Rejected a request or watcher that does not fit in the memory budget: {UsedMiB} of {BudgetMiB} MiB are in use "
         + "(--memory-budget-bytes). Look for clients that do not read their responses, or give this member more "

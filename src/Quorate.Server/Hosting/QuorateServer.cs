@@ -282,6 +282,11 @@ public sealed class QuorateServer : INodeControl, IAsyncDisposable
 
     private async Task ServeAsync(CancellationToken cancellationToken)
     {
+        if (_options.MemoryLimitBytes is { } limitBytes)
+        {
+            _logger.MemoryLimitSet(limitBytes >> 20);
+        }
+
         _logger.ClientLimitsSet(_services.Memory.Limit >> 20, _services.Connections.Max);
         if (_options.InsecureAdmin)
         {

@@ -208,6 +208,10 @@ public sealed class ServerOptions
             yield return $"--memory-limit-bytes must be at most {most >> 20}MiB, the memory limit of this process, "
                 + $"not {given}";
         }
+        else if (Limits.MemoryBudgetBytes >= limit)
+        {
+            yield return $"--memory-limit-bytes must be larger than --memory-budget-bytes, not {given}";
+        }
     }
 
     private long? FindProcessLimitBytes() => ProcessLimitBytes ?? ProcessMemory.FindLimitBytes();

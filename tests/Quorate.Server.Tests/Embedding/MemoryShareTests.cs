@@ -80,6 +80,21 @@ public sealed class MemoryShareTests
         Assert.Equal(fault is null ? [] : [$"--memory-limit-bytes must be {fault}"], faults);
     }
 
+    [Fact]
+    public void The_share_must_exceed_the_budget_for_requests()
+    {
+        var options = new ServerOptions
+        {
+            MemoryLimitBytes = 256 * MiB,
+            Limits = new ClientLimits { MemoryBudgetBytes = 256 * MiB },
+        };
+        var settings = new MemberOptions { Name = "a", DataDirectory = "a", InitialCluster = [] };
+
+        var faults = QuorateServer.FindFaults(options, settings);
+
+        Assert.Equal(["--memory-limit-bytes must be larger than --memory-budget-bytes, not 256MiB"], faults);
+    }
+
     private static MemoryBudget BudgetOf(EmbeddedNodeOptions options, long storeBytes) =>
         options.ToServerOptions(root: null).CreateBudget(options.ToMemberOptions(root: null), () => storeBytes);
 }
