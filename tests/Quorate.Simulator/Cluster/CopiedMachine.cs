@@ -104,7 +104,7 @@ internal sealed class CopiedMachine : ISimHost, IPeerTransport, IDisposable
     {
         if (CanReach(peerUrl))
         {
-            _transport.Dial(peerUrl, new RaftFilter(connection: null) { Session = handler });
+            _transport.Dial(peerUrl, new RaftFilter(connection: null) { Session = handler, Rejected = OnRejected });
         }
         else
         {
@@ -112,15 +112,7 @@ internal sealed class CopiedMachine : ISimHost, IPeerTransport, IDisposable
         }
     }
 
-    public void Enter(SimProcess life, Action action)
-    {
-        action();
-        if (!WasTwin && _member.HasLeft && _member.Status().Conflict is { Reason: "twin" })
-        {
-            WasTwin = true;
-            _cluster.Table.Count(FaultKind.TwinRejected);
-        }
-    }
+    public void Enter(SimProcess life, Action action) => action();
 
     public void Hears(int host)
     {
@@ -128,6 +120,15 @@ internal sealed class CopiedMachine : ISimHost, IPeerTransport, IDisposable
 
     public void FrameLeaves(ReadOnlySpan<byte> body)
     {
+    }
+
+    private void OnRejected(RefusedBecause because)
+    {
+        if (because == RefusedBecause.Twin)
+        {
+            WasTwin = true;
+            _cluster.Table.Count(FaultKind.TwinRejected);
+        }
     }
 
     private void Tick()
@@ -146,6 +147,8 @@ internal sealed class CopiedMachine : ISimHost, IPeerTransport, IDisposable
         private IPeerConnection? _connection = connection;
 
         public IPeerConnectionHandler? Session { get; set; }
+
+        public Action<RefusedBecause>? Rejected { get; init; }
 
         public string Remote => _connection!.Remote;
 
@@ -166,6 +169,7 @@ internal sealed class CopiedMachine : ISimHost, IPeerTransport, IDisposable
             {
                 if (passes)
                 {
+                    NoteRejection(bytes.Slice(done, length)[PeerFrame.EnvelopeBytes..]);
                     Session!.Received(bytes.Slice(done, length));
                 }
 
@@ -185,6 +189,14 @@ internal sealed class CopiedMachine : ISimHost, IPeerTransport, IDisposable
         public bool TrySendRequest(ReadOnlySpan<byte> bytes) => TrySend(bytes);
 
         public void Close() => _connection!.Close();
+
+        private void NoteRejection(ReadOnlySpan<byte> body)
+        {
+            if (PeerFrame.KindOf(body) == PeerFrameKind.Refuse && HandshakeRejection.TryRead(body, out var rejection))
+            {
+                Rejected?.Invoke(rejection.Because);
+            }
+        }
 
         // Returns the length of the first frame, or 0 if it is incomplete.
         private static int ReadFrame(ReadOnlySpan<byte> bytes, out bool passes)
