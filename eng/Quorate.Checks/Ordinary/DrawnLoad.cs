@@ -23,6 +23,8 @@ internal sealed class DrawnLoad(Cluster cluster, DrawnCase drawn, Timeline timel
     // One transaction of small keys goes with this much of a burst, so their number does not depend on a build's speed.
     private const long BurstBytesPerTxn = 512 << 10;
 
+    private const string LargePut = "large put";
+
     // The load gives up once all writes have been rejected for as long as the limit.
     private static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(100), RetryLimit = TimeSpan.FromSeconds(15);
 
@@ -97,7 +99,7 @@ internal sealed class DrawnLoad(Cluster cluster, DrawnCase drawn, Timeline timel
             var put = new PutRequest { Key = ByteString.CopyFromUtf8($"burst/{writer}"), Value = value };
             while (Interlocked.Add(ref _burstBytesLeft, -value.Length) >= 0 && !HasGivenUp)
             {
-                await WriteAsync("large put", () => kv.PutAsync(put).ResponseAsync);
+                await WriteAsync(LargePut, () => kv.PutAsync(put).ResponseAsync);
             }
         }));
         var overwrites = OverwriteAsync(members[^1], bytes);
@@ -177,7 +179,7 @@ internal sealed class DrawnLoad(Cluster cluster, DrawnCase drawn, Timeline timel
     {
         var start = timeline.Now;
         var failure = await TryAsync(send());
-        Record(what, start, failure);
+        Record(what, start, IsBeyondConnectionShare(what, failure) ? null : failure);
         if (IsRejection(failure))
         {
             Interlocked.Increment(ref _rejected);
@@ -210,6 +212,12 @@ internal sealed class DrawnLoad(Cluster cluster, DrawnCase drawn, Timeline timel
         var error = failure is null ? null : $"{what}: {(failure as RpcException)?.Status.Detail ?? failure.Message}";
         timeline.Calls.Enqueue(new(what, start, timeline.Now - start, error));
     }
+
+    // The .NET client interleaves the bodies of a wide burst, which then exceed a small member's limit for one
+    // connection; see docs/reference/connections.md. Those rejections are compared with earlier releases instead.
+    private bool IsBeyondConnectionShare(string what, Exception? failure) =>
+        drawn.SharesConnection && what == LargePut
+        && failure is RpcException { Status.Detail: "quorate: memory budget exceeded" };
 
     // As in etcd, a backlog of apply has the status Unknown.
     private static bool IsRejection(Exception? failure) => failure

@@ -12,13 +12,18 @@ internal sealed record RunCost(int Rejected, long? WrittenBytes)
     /// <summary>Describes each way in which this run was worse. Rejections have no margin.</summary>
     public IEnumerable<string> FindRegressions(RunCost earlier)
     {
+        // A run that was cut short, as by a member's death, has had less work to reject or write.
+        if (earlier.WrittenBytes is not { } before)
+        {
+            yield break;
+        }
+
         if (Rejected > earlier.Rejected)
         {
             yield return $"{Rejected} requests were rejected instead of {earlier.Rejected}.";
         }
 
-        if (WrittenBytes is { } bytes && earlier.WrittenBytes is { } before
-            && bytes > before / 100 * (100 + WrittenMarginPercent))
+        if (WrittenBytes is { } bytes && bytes > before / 100 * (100 + WrittenMarginPercent))
         {
             yield return $"{bytes >> 20} MiB were written instead of {before >> 20}, "
                 + $"which is over {WrittenMarginPercent}% more.";
