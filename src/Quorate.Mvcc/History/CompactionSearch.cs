@@ -88,7 +88,9 @@ internal static unsafe class CompactionSearch
         var found = from;
         var freed = 0L;
         var tombstoneBytes = 0L;
-        while (found < upTo && recordsLeft > 0 && (freed < amount.Least || freed < amount.Most))
+
+        // The revision at `from` may alone exceed the bound. Stopping there would leave every later search there too.
+        while (found < upTo && (recordsLeft > 0 || found == from) && (freed < amount.Least || freed < amount.Most))
         {
             var revision = record is null ? upTo : Math.Min(upTo, record->ModRevision);
             var bytes = tombstoneBytes;
