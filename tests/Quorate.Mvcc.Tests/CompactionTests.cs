@@ -29,6 +29,31 @@ public sealed class CompactionTests
     }
 
     [Fact]
+    public void Search_for_a_compaction_gets_past_a_compacted_delete_that_is_larger_than_its_bound()
+    {
+        using var store = new StoreDriver();
+        foreach (var keys in Enumerable.Range(0, CompactionSearch.RecordsMax).Chunk(1000))
+        {
+            foreach (var key in keys)
+            {
+                store.Gather(new PutCommand(StoreDriver.Bytes($"key{key:d6}"), StoreDriver.Bytes("v")));
+            }
+
+            store.Flush();
+        }
+
+        store.Apply(new DeleteRangeCommand(StoreDriver.Bytes("key"), KeyRange.FromKey));
+        store.Apply(new CompactCommand());
+        store.Apply(new PutCommand(StoreDriver.Bytes("next"), StoreDriver.Bytes("v")));
+        using var view = store.State.OpenView();
+        var newest = view.Root.Revision.Value;
+
+        var found = CompactionSearch.Find(view, limitPolicy: -1, newest, new HistoryAmount(Least: 1, Most: 1));
+
+        Assert.Equal(newest, found);
+    }
+
+    [Fact]
     public void Compaction_frees_the_index_entries_and_records_of_deleted_keys()
     {
         using var store = new StoreDriver();
