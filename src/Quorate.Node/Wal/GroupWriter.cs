@@ -93,12 +93,18 @@ internal sealed class GroupWriter(LogWriter writer, GroupLog log, IHeldSender se
     /// <summary>
     /// Collects this Raft group's queued writes for the next WAL frame. The caller holds the <c>LogWriter</c>'s lock.
     /// </summary>
-    internal WalBatch FillBatch()
+    /// <param name="preferredBytesMax">Further writes are added only while the batch stays within this size.</param>
+    internal WalBatch FillBatch(long preferredBytesMax)
     {
         // The batch may still hold writes that failed because the disk was full. Add the newer writes to them.
-        while (_batch.Bytes < BatchBytesMax && _waiting.TryDequeue(out var pending))
+        while (_batch.Bytes < BatchBytesMax && _waiting.TryPeek(out var pending))
         {
-            Merge(pending);
+            if (!_batch.IsEmpty && _batch.Bytes + pending.Bytes > preferredBytesMax)
+            {
+                break;
+            }
+
+            Merge(_waiting.Dequeue());
         }
 
         return _batch;
@@ -143,7 +149,22 @@ internal sealed class GroupWriter(LogWriter writer, GroupLog log, IHeldSender se
     }
 
     private readonly record struct PendingWrite(
-        LogWrite Write, EntryHeader[] Headers, ReadOnlyMemory<byte>[] Records, LogIndex Commit);
+        LogWrite Write, EntryHeader[] Headers, ReadOnlyMemory<byte>[] Records, LogIndex Commit)
+    {
+        public long Bytes
+        {
+            get
+            {
+                var bytes = 0L;
+                foreach (var record in Records)
+                {
+                    bytes += record.Length;
+                }
+
+                return bytes;
+            }
+        }
+    }
 }
 
 /// <summary>Sends the messages that were waiting for an fsync.</summary>

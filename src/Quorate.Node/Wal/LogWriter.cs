@@ -153,7 +153,7 @@ internal sealed class LogWriter : ILogDiskListener, IDisposable
         _batches.Clear();
         foreach (var group in _groups)
         {
-            if (group.FillBatch() is { IsEmpty: false } batch)
+            if (group.FillBatch(_wal.PreferredRecordBytesMax) is { IsEmpty: false } batch)
             {
                 _batches.Add(batch);
             }

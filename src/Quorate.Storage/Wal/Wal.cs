@@ -10,6 +10,9 @@ namespace Quorate.Storage;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class Wal : IDisposable
 {
+    // A linkable segment counts as full once only this fraction of it is unused.
+    private const int UnusedShare = 5;
+
     private readonly StateSlots _slots;
     private readonly SegmentMaker _maker;
     private readonly LogSegments _segments;
@@ -95,6 +98,20 @@ public sealed class Wal : IDisposable
     // erasing began, because they may be recycled files that still hold old data.
     private bool LeavesSegmentEarly =>
         _segment.Id < _segments.FirstClean && _position > _segment.FirstFrame && _maker.HasPrepared;
+
+    /// <summary>
+    /// The most bytes of records that the next frame should have. A frame that does not fit ends its segment, and a
+    /// checkpoint links only a segment that is mostly full.
+    /// </summary>
+    internal long PreferredRecordBytesMax
+    {
+        get
+        {
+            var freeBytes = _segment.Length - _position;
+            var needsFilling = _segment.IsLinkable && freeBytes > _segment.Length / UnusedShare;
+            return needsFilling ? (freeBytes / 2) - FrameHeader.BytesMax - _segment.Block : long.MaxValue;
+        }
+    }
 
     /// <summary>The size of all frames written since the log was opened. Thread-safe.</summary>
     internal long WrittenBytes => Volatile.Read(ref _writtenBytes);

@@ -221,6 +221,20 @@ internal sealed class TestNode(TestCluster cluster, int number, StartMember[] li
         return RunDisk() || done > 0;
     }
 
+    /// <summary>Runs only the node loop.</summary>
+    public int PumpNode(int max)
+    {
+        if (_ticker is null || !Member.NodeHasWork)
+        {
+            return Host.PumpNode(max);
+        }
+
+        _ticker.CatchUp();
+        var turns = Host.PumpNode(max);
+        _ticker.Plan(Member.IdleTicks);
+        return turns;
+    }
+
     /// <summary>Performs the pending log write. Returns false if there is none.</summary>
     public bool RunDisk() => _disk!.Run();
 
@@ -257,19 +271,6 @@ internal sealed class TestNode(TestCluster cluster, int number, StartMember[] li
             Assert.Equal(bytes.Length, from.Read(0, bytes));
             to.Write(0, bytes);
         }
-    }
-
-    private int PumpNode(int max)
-    {
-        if (_ticker is null || !Member.NodeHasWork)
-        {
-            return Host.PumpNode(max);
-        }
-
-        _ticker.CatchUp();
-        var turns = Host.PumpNode(max);
-        _ticker.Plan(Member.IdleTicks);
-        return turns;
     }
 
     private MemberOptions Usual(params string[] advertised) => new()

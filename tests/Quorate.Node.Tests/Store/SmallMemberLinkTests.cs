@@ -18,16 +18,18 @@ public sealed class SmallMemberLinkTests : IDisposable
     private TestNode Node => _cluster[1];
 
     [TheoryNeeding(Needs.Linux)]
-    [InlineData(184, 650_000)]
-    [InlineData(256, 1_000_000)]
-    [InlineData(512, 300_000)]
-    public void Checkpoints_link_large_values_and_do_not_merge_their_segments(long limitMiB, int valueBytes)
+    [InlineData(184, 650_000, 1)]
+    [InlineData(184, 600_000, 3)]
+    [InlineData(256, 1_000_000, 1)]
+    [InlineData(512, 300_000, 1)]
+    public void Checkpoints_link_large_values_and_do_not_merge_their_segments(
+        long limitMiB, int valueBytes, int writers)
     {
         Restart(limitMiB);
-        Put(valueBytes, totalBytes: 4 * UsualFileBytes);
+        Put(valueBytes, totalBytes: 4 * UsualFileBytes, writers);
         var copiedBefore = SizesOf("*.seg").Sum();
 
-        Put(valueBytes, totalBytes: 3 * UsualFileBytes);
+        Put(valueBytes, totalBytes: 3 * UsualFileBytes, writers);
 
         Assert.InRange(SizesOf("*.seg").Sum() - copiedBefore, 0, 3 * UsualFileBytes / 8);
     }
@@ -78,13 +80,25 @@ public sealed class SmallMemberLinkTests : IDisposable
         _cluster.UntilLed();
     }
 
-    private void Put(int valueBytes, long totalBytes)
+    private void Put(int valueBytes, long totalBytes, int writers = 1)
     {
-        for (var bytes = 0L; bytes < totalBytes; bytes += valueBytes)
+        for (var bytes = 0L; bytes < totalBytes; bytes += writers * valueBytes)
         {
-            Run(_cluster, PutOf(_sizes.Count, valueBytes));
-            _sizes.Add(valueBytes);
+            // The disk runs only with the last put, so the puts after the first one queue for the same frame.
+            for (var writer = 1; writer < writers; writer++)
+            {
+                Node.Propose(CommandCodec.ToBytes(NextPut(valueBytes)));
+                Node.PumpNode(_cluster.PumpUnits);
+            }
+
+            Run(_cluster, NextPut(valueBytes));
         }
+    }
+
+    private PutCommand NextPut(int valueBytes)
+    {
+        _sizes.Add(valueBytes);
+        return PutOf(_sizes.Count - 1, valueBytes);
     }
 
     // In the order of the files' ids.
