@@ -23,6 +23,9 @@ internal sealed class DrawnLoad(Cluster cluster, DrawnCase drawn, Timeline timel
     // One transaction of small keys goes with this much of a burst, so their number does not depend on a build's speed.
     private const long BurstBytesPerTxn = 512 << 10;
 
+    // From this limit on, one connection has space for all bodies of a wide burst.
+    private const int WideBurstMemoryMiB = 256;
+
     private const string LargePut = "large put";
 
     // The load gives up once all writes have been rejected for as long as the limit.
@@ -213,10 +216,10 @@ internal sealed class DrawnLoad(Cluster cluster, DrawnCase drawn, Timeline timel
         timeline.Calls.Enqueue(new(what, start, timeline.Now - start, error));
     }
 
-    // The .NET client interleaves the bodies of a wide burst, which then exceed a small member's limit for one
+    // The .NET client interleaves the bodies of a wide burst, which then exceed the smallest members' limit for one
     // connection; see docs/reference/connections.md. Those rejections are compared with earlier releases instead.
     private bool IsBeyondConnectionShare(string what, Exception? failure) =>
-        drawn.SharesConnection && what == LargePut
+        drawn is { SharesConnection: true, MemoryMiB: < WideBurstMemoryMiB } && what == LargePut
         && failure is RpcException { Status.Detail: "quorate: memory budget exceeded" };
 
     // As in etcd, a backlog of apply has the status Unknown.

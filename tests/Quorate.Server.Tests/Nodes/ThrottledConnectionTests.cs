@@ -31,7 +31,7 @@ public sealed class ThrottledConnectionTests : IAsyncLifetime
     {
         _node.Clock = _clock;
         await _node.StartAsync();
-        (await _node.Client.PutAsync("/key/first", new StringContent("x"))).EnsureSuccessStatusCode();
+        await _node.Server.Ready;
         var plan = new Node.MemoryPlan(_node.MemberOptions, LimitBytes);
         Assert.True(Throttle.TryEnter(plan.InFlightBytes - OpenBytes));
         Assert.True(Throttle.TryEnter(ClosingBytes));
@@ -74,6 +74,34 @@ public sealed class ThrottledConnectionTests : IAsyncLifetime
         await sending;
         Assert.NotEmpty(await wire.SettleAsync());
         Assert.True(Throttle.IsDraining);
+    }
+
+    // Both copies of all bodies would exceed the share. Only reading can finish them, so a pause would not help.
+    [Fact]
+    public async Task Interleaved_puts_fit_if_one_copy_of_their_bodies_does()
+    {
+        const int Count = 176, FrameBytes = 16 << 10;
+        using var wire = await Http2Wire.ConnectAsync(_node.ClientUrl);
+        var put = new PutRequest { Key = Bytes("k"), Value = ByteString.CopyFrom(new byte[64_000]) };
+        var streams = Enumerable.Range(0, Count).Select(static i => (2 * i) + 1).ToArray();
+        await SendToEachAsync(Http2Wire.Headers, Http2Wire.EndHeaders, Http2Wire.HeadersOf("/etcdserverpb.KV/Put"));
+        foreach (var part in Http2Wire.Message(put.ToByteArray()).Chunk(FrameBytes))
+        {
+            await SendToEachAsync(Http2Wire.Data, 0, part);
+        }
+
+        await SendToEachAsync(Http2Wire.Data, Http2Wire.EndStream, []);
+        await Wait.UntilAsync(() => Budget.Waiting > 0 || Budget.Rejections > 0);
+        Assert.InRange(Budget.Used, Budget.Limit / 4, Budget.DataLimit);
+        Throttle.Exit(ClosingBytes);
+
+        for (var i = 0; i < Count; i++)
+        {
+            Assert.Equal(0, await wire.StatusOfAsync(stream: null));
+        }
+
+        Task SendToEachAsync(byte type, byte flags, byte[] payload) =>
+            wire.SendAsync([.. streams.Select(stream => Http2Wire.Frame(type, flags, stream, payload))]);
     }
 
     private static Task SendAsync(Http2Wire wire, int valueBytes, int count)

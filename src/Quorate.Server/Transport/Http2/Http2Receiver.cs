@@ -84,6 +84,12 @@ internal sealed class Http2Receiver(Http2Client client, Http2Handlers handlers, 
     private static void Require(bool condition, string otherwise) =>
         Http2Exception.ThrowUnless(condition, Http2Error.Protocol, otherwise);
 
+    // Whether these bytes of a body are buffered until the rest has arrived.
+    private static bool Gathers(Http2Stream stream, ReadOnlySpan<byte> bytes, bool isEnd) =>
+        !isEnd && stream is { Body: null, Inline: null, Direct: { IsStreaming: false } direct }
+        && stream.Received + bytes.Length <= DirectBytesMax
+        && (stream.Gathered is not null || direct.AnnouncedLength(bytes) <= DirectBytesMax);
+
     private void OnSettings(ReadOnlySpan<byte> settings)
     {
         (int? window, var limitsTable) = (null, false);
@@ -214,7 +220,7 @@ internal sealed class Http2Receiver(Http2Client client, Http2Handlers handlers, 
 
         // Ask first, because the last waiting put may free its memory just after the charge has failed.
         var mayWait = !stream.IsOverBudget && memoryWait.IsAllowed;
-        var fits = TryHold(stream, content.Length);
+        var fits = TryHold(stream, content.Length, Gathers(stream, content, frame.Has(FrameFlags.EndStream)));
         if (!fits && mayWait)
         {
             return false;
@@ -243,10 +249,12 @@ internal sealed class Http2Receiver(Http2Client client, Http2Handlers handlers, 
         }
     }
 
-    private bool TryHold(Http2Stream stream, int bytes) => !stream.IsOverBudget && _sender.TryHold(stream, bytes);
+    private bool TryHold(Http2Stream stream, int bytes, bool isGathered = false) =>
+        !stream.IsOverBudget && _sender.TryHold(stream, bytes, isGathered);
 
     private void Pass(Http2Stream stream, ReadOnlySpan<byte> bytes, bool isEnd, bool fits)
     {
+        var gathers = Gathers(stream, bytes, isEnd);
         stream.Received += bytes.Length;
         if (stream.Head.ContentLength is { } size && (isEnd ? stream.Received != size : stream.Received > size))
         {
@@ -267,8 +275,7 @@ internal sealed class Http2Receiver(Http2Client client, Http2Handlers handlers, 
         {
             inline.Write(bytes, isEnd);
         }
-        else if (stream.Direct is { IsStreaming: false } direct && !isEnd && stream.Received <= DirectBytesMax
-            && (stream.Gathered is not null || direct.AnnouncedLength(bytes) <= DirectBytesMax))
+        else if (gathers)
         {
             (stream.Gathered ??= new()).Append(bytes);
         }

@@ -39,7 +39,10 @@ internal sealed partial class Http2Sender
     /// Charges bytes to a request, or releases them if negative. Returns false if they do not fit in the memory budget.
     /// A request that exceeds its connection's limit is reset.
     /// </summary>
-    public bool TryHold(Http2Stream stream, long bytes)
+    /// <param name="stream">The request.</param>
+    /// <param name="bytes">The change in the size of its body.</param>
+    /// <param name="isGathered">Whether no handler has seen the body yet, so that there is only one copy of it.</param>
+    public bool TryHold(Http2Stream stream, long bytes, bool isGathered = false)
     {
         lock (_gate)
         {
@@ -48,7 +51,7 @@ internal sealed partial class Http2Sender
                 Reset(stream, Http2Error.EnhanceYourCalm);
             }
 
-            return stream.IsClosed || TryChargeBody(stream, bytes);
+            return stream.IsClosed || TryChargeBody(stream, bytes, isGathered);
         }
     }
 
@@ -97,7 +100,7 @@ internal sealed partial class Http2Sender
         }
 
         stream.CallCharged = bytes;
-        if (TryChargeBody(stream, stream.Head.Size))
+        if (TryChargeBody(stream, stream.Head.Size, isGathered: false))
         {
             return true;
         }
@@ -122,16 +125,18 @@ internal sealed partial class Http2Sender
 
     // Small bodies are charged to MemoryUse.Calls, separately from large bodies. Small requests are therefore still
     // accepted while their connection holds a lot of data.
-    private bool TryChargeBody(Http2Stream stream, long bytes)
+    private bool TryChargeBody(Http2Stream stream, long bytes, bool isGathered)
     {
         var held = stream.Held + bytes;
-        if (bytes <= 0)
-        {
-            stream.LargeBody?.Resize(held > SendBacklog.LargeBytes ? held : 0);
-        }
-        else if (held > SendBacklog.LargeBytes && !LargeBodyOf(stream).TryReserve(held))
+        var largeBytes = held <= SendBacklog.LargeBytes ? 0 : isGathered ? held / BodyCopies : held;
+        if (bytes >= 0 && largeBytes > 0 && !LargeBodyOf(stream).TryReserve(largeBytes))
         {
             return false;
+        }
+
+        if (bytes <= 0)
+        {
+            stream.LargeBody?.Resize(largeBytes);
         }
 
         var more = SmallBodyCharge(held) - SmallBodyCharge(stream.Held);
