@@ -68,12 +68,13 @@ public sealed class MemoryLimitTests(MemoryLimitTests.SmallNode node) : IClassFi
             await wire.SettleAsync();
         }
 
-        // A large range releases its first reservation when it switches to pieces, so usage rises and falls until the
-        // last ones have been rejected.
+        // A large range releases its first reservation when it switches to pieces, and how many then still wait in vain
+        // depends on the schedule. So its rejections show the pressure, and only one unread value is certain to remain.
+        var leastBytes = kind == "large Range" ? 1 << 20 : Budget.Limit / 4;
         await Wait.UntilAsync(() => kind != "large Range" || Budget.Rejections > rejections);
-        await Wait.UntilAsync(() => Budget.Used >= Budget.Limit / 4);
+        await Wait.UntilAsync(() => Budget.Used >= leastBytes);
         await AssertOthersAreServedAsync();
-        Assert.InRange(Budget.Used, Budget.Limit / 4, Budget.Limit);
+        Assert.InRange(Budget.Used, leastBytes, Budget.Limit);
         Assert.True(streams < 600 || Budget.Rejections > rejections);
 
         Array.ForEach(wires, static wire => wire.Dispose());
