@@ -50,7 +50,8 @@ internal sealed class ValueLinker(CheckpointStore store, Wal wal, LogStore log, 
     /// </summary>
     public bool IsAtEndOfSmallFile(StateMachine machine)
     {
-        if (memory.LinkedWalFileBytes is not { } fileBytes || !IsMostOf(LargeBytesOf(machine), fileBytes) || !CanLink)
+        // Half a file is too little to link. But waiting would put the next checkpoint inside a file again, for good.
+        if (memory.LinkedWalFileBytes is not { } fileBytes || LargeBytesOf(machine) < fileBytes / 2 || !CanLink)
         {
             return false;
         }

@@ -35,6 +35,24 @@ public sealed class SmallMemberLinkTests : IDisposable
     }
 
     [FactNeeding(Needs.Linux)]
+    public void Checkpoints_return_to_the_ends_of_files_after_one_that_began_inside_a_file()
+    {
+        const int ValueBytes = 600_000, ValuesPerFile = 7;
+        Restart(limitMiB: 184);
+        Put(ValueBytes, totalBytes: 4 * UsualFileBytes);
+
+        // Each round has one value more than whole files, so the compaction's checkpoint visits every position.
+        for (var round = 0; round < ValuesPerFile; round++)
+        {
+            Run(_cluster, new CompactCommand());
+            var copiedBefore = SizesOf("*.seg").Sum();
+            Put(ValueBytes, totalBytes: ((4 * ValuesPerFile) + 1) * ValueBytes);
+
+            Assert.InRange(SizesOf("*.seg").Sum() - copiedBefore, 0, 2 * ValuesPerFile * ValueBytes);
+        }
+    }
+
+    [FactNeeding(Needs.Linux)]
     public void WAL_files_of_another_limit_are_used_after_a_restart_and_the_largest_value_fits()
     {
         Restart(limitMiB: 184);
