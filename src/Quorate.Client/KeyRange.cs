@@ -27,7 +27,8 @@ public readonly record struct KeyRange(Bytes Key, Bytes End)
     public static implicit operator KeyRange(byte[] key) => new(key, Bytes.Empty);
 
     /// <summary>Creates the range of all keys that start with a prefix. An empty prefix matches every key.</summary>
-    public static KeyRange Prefix(Bytes prefix) => prefix.IsEmpty ? All : new KeyRange(prefix, EndOfPrefix(prefix));
+    public static KeyRange Prefix(Bytes prefix) =>
+        prefix.IsEmpty ? All : new KeyRange(prefix, KeyBounds.EndOfPrefix(prefix.Span));
 
     /// <summary>Creates the range of all keys greater than or equal to a key.</summary>
     public static KeyRange From(Bytes first) => new(first.IsEmpty ? Zero : first, Zero);
@@ -36,18 +37,4 @@ public readonly record struct KeyRange(Bytes Key, Bytes End)
     /// Creates the range from <paramref name="first"/> (inclusive) to <paramref name="end"/> (exclusive).
     /// </summary>
     public static KeyRange Between(Bytes first, Bytes end) => new(first, end);
-
-    // Increments the last byte below 0xff and drops the rest. A prefix of only 0xff bytes has no upper bound.
-    private static Bytes EndOfPrefix(Bytes prefix)
-    {
-        var kept = prefix.Span.TrimEnd((byte)0xff).Length;
-        if (kept == 0)
-        {
-            return Zero;
-        }
-
-        var end = prefix.Span[..kept].ToArray();
-        end[^1]++;
-        return end;
-    }
 }

@@ -9,10 +9,12 @@ internal static class Patterns
             ? pattern
             : throw new ArgumentException(error, parameterName);
 
-    /// <summary>The smallest range that has every key that a pattern can match.</summary>
-    public static KeyRange RangeOf(KeyPattern pattern) => pattern.IsLiteral
-        ? KeyRange.Between(pattern.Prefix, (byte[])[.. pattern.Prefix.Span, 0])
-        : KeyRange.Prefix(pattern.Prefix);
+    /// <inheritdoc cref="KeyBounds.RangeOf"/>
+    public static KeyRange RangeOf(KeyPattern pattern)
+    {
+        var (key, end) = KeyBounds.RangeOf(pattern);
+        return new(key, end);
+    }
 
     /// <summary>
     /// Returns a watch's pattern, if it has one, and the range to request. That is the pattern's own range if it lies

@@ -22,17 +22,11 @@ internal sealed record KeyFilter(KeyPattern? Pattern, int FolderDepth = 0)
         return new(parsed, folderDepth) { _patternError = error };
     }
 
-    /// <summary>The smallest range that has every key that a pattern can match.</summary>
+    /// <inheritdoc cref="KeyBounds.RangeOf"/>
     public static KeySpan RangeOf(KeyPattern pattern)
     {
-        var prefix = pattern.Prefix;
-        if (pattern.IsLiteral)
-        {
-            return new(prefix, (byte[])[.. prefix.Span, 0]);
-        }
-
-        // A single zero byte is the lowest key.
-        return new(prefix.IsEmpty ? KeyRange.FromKey : prefix, KeyRange.PrefixEnd(prefix.Span));
+        var (key, end) = KeyBounds.RangeOf(pattern);
+        return new(key, end);
     }
 
     /// <summary>Returns why this filter cannot be applied to a query, or null.</summary>

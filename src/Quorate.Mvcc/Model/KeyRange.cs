@@ -14,20 +14,7 @@ public static class KeyRange
         Comparer<ReadOnlyMemory<byte>>.Create(static (one, other) => one.Span.SequenceCompareTo(other.Span));
 
     /// <summary>The range end that covers all keys that begin with <paramref name="prefix"/>.</summary>
-    public static byte[] PrefixEnd(ReadOnlySpan<byte> prefix)
-    {
-        for (var last = prefix.Length - 1; last >= 0; last--)
-        {
-            if (prefix[last] != byte.MaxValue)
-            {
-                var end = prefix[..(last + 1)].ToArray();
-                end[last]++;
-                return end;
-            }
-        }
-
-        return [0];
-    }
+    public static byte[] PrefixEnd(ReadOnlySpan<byte> prefix) => KeyBounds.EndOfPrefix(prefix);
 
     /// <summary>Whether the range end is empty, which selects only the start key.</summary>
     public static bool IsSingle(ReadOnlySpan<byte> rangeEnd) => rangeEnd.IsEmpty;
