@@ -1,17 +1,16 @@
-using System.Diagnostics;
 using System.Runtime.CompilerServices;
 
 namespace Quorate.Client;
 
-/// <summary>Reads a range, and then watches it from the next revision.</summary>
+/// <summary>Delivers the current values of a range, and then its changes.</summary>
 /// <remarks>
-/// Neither the cluster ID nor the revision always reveals a restore. So, like a view, it never resumes without reading
-/// the keys again: it continues only if the store has, at the last delivered revision, what the caller has received.
+/// After an interruption, it continues only if the store has, at the last delivered revision, what the caller has
+/// received. Otherwise it starts over.
 /// </remarks>
 internal sealed class InitialWatch(IQuorateClient client, KeyRange keys, KeyPattern? pattern, WatchOptions options)
 {
     private readonly Dictionary<Bytes, Fingerprint> _delivered = [];
-    private readonly ReloadDelay _delay = new();
+    private readonly RangeFollower _range = new(client.Kv, client.Watch, keys, pattern);
     private readonly ConnectionNotifier? _connection = ConnectionNotifier.Of(options);
     private long _revision;
     private bool _hasStarted;
@@ -34,7 +33,7 @@ internal sealed class InitialWatch(IQuorateClient client, KeyRange keys, KeyPatt
                 }
             }
 
-            await watch._delay.WaitAsync(cancellationToken).ConfigureAwait(false);
+            await watch._range.BackOffAsync(cancellationToken).ConfigureAwait(false);
         }
     }
 
@@ -69,38 +68,23 @@ internal sealed class InitialWatch(IQuorateClient client, KeyRange keys, KeyPatt
         }
 
         _connection?.Report(error: null);
-        var following = options with
+        var changes = _range.WatchAfterAsync(_revision, options, cancellationToken);
+        await foreach (var update in changes.ConfigureAwait(false))
         {
-            StartRevision = _revision + 1,
-            TellProgress = true,
-            TellCreated = false,
-            DetectsRollback = true,
-            OnConnectionChanged = null,
-        };
-        var startedAt = Stopwatch.GetTimestamp();
-        try
-        {
-            var responses = client.Watch.WatchAsync(keys, following, cancellationToken);
-            await foreach (var (header, events) in responses.ConfigureAwait(false))
+            Remember(update.Events);
+            _revision = update.Revision;
+            if (update.Events.Count > 0 || options.TellProgress)
             {
-                Remember(events);
-                _revision = events.Count > 0 ? events[^1].Revision : Math.Max(_revision, header.Revision);
-                if (events.Count > 0 || options.TellProgress)
-                {
-                    yield return new WatchUpdate(WatchUpdateKind.Changes, header, _revision, events);
-                }
+                yield return update;
             }
-        }
-        finally
-        {
-            _delay.OnWatchEnded(startedAt);
         }
     }
 
     private async IAsyncEnumerable<WatchUpdate> LoadAsync([EnumeratorCancellation] CancellationToken cancellationToken)
     {
         AnswerHeader? first = null;
-        await foreach (var (header, revision, found) in ReadAsync(revision: 0, cancellationToken).ConfigureAwait(false))
+        var pages = _range.ReadAsync(revision: 0, cancellationToken);
+        await foreach (var (header, revision, found) in pages.ConfigureAwait(false))
         {
             if (first is null && _hasStarted)
             {
@@ -129,7 +113,7 @@ internal sealed class InitialWatch(IQuorateClient client, KeyRange keys, KeyPatt
         try
         {
             var count = 0;
-            await foreach (var page in ReadAsync(_revision, cancellationToken).ConfigureAwait(false))
+            await foreach (var page in _range.ReadAsync(_revision, cancellationToken).ConfigureAwait(false))
             {
                 if (page.KeyValues.Any(one => _delivered.GetValueOrDefault(one.Key) != Fingerprint.Of(one)))
                 {
@@ -149,10 +133,6 @@ internal sealed class InitialWatch(IQuorateClient client, KeyRange keys, KeyPatt
 
     private static bool CannotResume(QuorateException error) =>
         error.Reason is QuorateErrorReason.Compacted or QuorateErrorReason.FutureRevision;
-
-    private IAsyncEnumerable<RangePages.Page> ReadAsync(long revision, CancellationToken cancellationToken) =>
-        RangePages.ReadAsync(
-            client.Kv, keys, new GetOptions { Revision = revision, Pattern = pattern }, cancellationToken);
 
     private void Remember(IReadOnlyList<WatchEvent> events)
     {

@@ -44,15 +44,15 @@ public sealed class PrefixSnapshot : IReadOnlyDictionary<Bytes, KeyValue>
     /// <summary>
     /// Returns the snapshot with a watch response applied. A response without events only advances the revision.
     /// </summary>
-    internal PrefixSnapshot Apply(WatchAnswer response)
+    internal PrefixSnapshot Apply(WatchUpdate update)
     {
-        if (response.Events.Count == 0)
+        if (update.Events.Count == 0)
         {
-            return new(Items, Math.Max(Revision, response.Header.Revision));
+            return new(Items, update.Revision);
         }
 
         var items = Items.ToBuilder();
-        foreach (var change in response.Events)
+        foreach (var change in update.Events)
         {
             if (change.Kind == WatchEventKind.Put)
             {
@@ -64,6 +64,6 @@ public sealed class PrefixSnapshot : IReadOnlyDictionary<Bytes, KeyValue>
             }
         }
 
-        return new(items.ToImmutable(), response.Events[^1].Revision);
+        return new(items.ToImmutable(), update.Revision);
     }
 }

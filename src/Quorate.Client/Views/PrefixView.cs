@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.Diagnostics;
 using System.Runtime.CompilerServices;
 
 namespace Quorate.Client;
@@ -18,24 +17,24 @@ public sealed class PrefixView : IAsyncDisposable, IDisposable
     private readonly IQuorateClient _client;
     private readonly WatchStream? _stream;
     private readonly IWatchClient _watch;
-    private readonly KeyRange _keys;
+    private readonly RangeFollower _range;
     private readonly TimeSpan _resyncInterval;
     private readonly Action<QuorateException?> _onStatus;
     private readonly CancellationTokenSource _closed = new();
     private readonly Task _following;
-    private readonly ReloadDelay _delay = new();
     private volatile Published _latest;
 
     private PrefixView(
         IQuorateClient client, KeyRange keys, TimeSpan resyncInterval, Action<QuorateException?> onStatus,
         PrefixSnapshot first)
     {
-        (_client, _keys, _resyncInterval, _onStatus) = (client, keys, resyncInterval, onStatus);
+        (_client, _resyncInterval, _onStatus) = (client, resyncInterval, onStatus);
 
         // The view needs its own stream: servers ignore a progress request while any watch of the stream starts at a
         // future revision, as that of a newer view does.
         _stream = (client as QuorateClient)?.NewWatchStream();
         _watch = _stream is null ? client.Watch : new WatchClient(_stream);
+        _range = new RangeFollower(client.Kv, _watch, keys);
         _latest = new Published(first);
         _following = FollowAsync();
     }
@@ -110,10 +109,9 @@ public sealed class PrefixView : IAsyncDisposable, IDisposable
         IQuorateClient client, KeyRange keys, TimeSpan resyncInterval, Action<QuorateException?> onStatus,
         CancellationToken cancellationToken) => new(
         client, keys, resyncInterval, onStatus,
-        await LoadAsync(client.Kv, keys, cancellationToken).ConfigureAwait(false));
+        await LoadAsync(new RangeFollower(client.Kv, client.Watch, keys), cancellationToken).ConfigureAwait(false));
 
-    private static async Task<PrefixSnapshot> LoadAsync(
-        IKvClient kv, KeyRange keys, CancellationToken cancellationToken)
+    private static async Task<PrefixSnapshot> LoadAsync(RangeFollower range, CancellationToken cancellationToken)
     {
         for (var attempts = 1; ; attempts++)
         {
@@ -121,8 +119,7 @@ public sealed class PrefixView : IAsyncDisposable, IDisposable
             {
                 var items = ImmutableSortedDictionary.CreateBuilder<Bytes, KeyValue>();
                 var revision = 0L;
-                var pages = RangePages.ReadAsync(kv, keys, new GetOptions(), cancellationToken);
-                await foreach (var page in pages.ConfigureAwait(false))
+                await foreach (var page in range.ReadAsync(revision: 0, cancellationToken).ConfigureAwait(false))
                 {
                     revision = page.Revision;
                     items.AddRange(page.KeyValues.Select(static one => KeyValuePair.Create(one.Key, one)));
@@ -170,8 +167,8 @@ public sealed class PrefixView : IAsyncDisposable, IDisposable
 
     private async Task ReloadAsync()
     {
-        await _delay.WaitAsync(_closed.Token).ConfigureAwait(false);
-        var loaded = await LoadAsync(_client.Kv, _keys, _closed.Token).ConfigureAwait(false);
+        await _range.BackOffAsync(_closed.Token).ConfigureAwait(false);
+        var loaded = await LoadAsync(_range, _closed.Token).ConfigureAwait(false);
 
         // Reuse the old items if nothing has changed, because readers compare them by reference.
         Publish(loaded.Values.SequenceEqual(Current.Values) ? new(Current.Items, loaded.Revision) : loaded);
@@ -182,28 +179,17 @@ public sealed class PrefixView : IAsyncDisposable, IDisposable
     {
         using var resync = CancellationTokenSource.CreateLinkedTokenSource(_closed.Token);
         resync.CancelAfter(_resyncInterval);
-        var startedAt = Stopwatch.GetTimestamp();
-        var options = new WatchOptions
-        {
-            StartRevision = Current.Revision + 1,
-            TellProgress = true,
-            DetectsRollback = true,
-        };
         try
         {
-            await foreach (var response in _watch.WatchAsync(_keys, options, resync.Token).ConfigureAwait(false))
+            var updates = _range.WatchAfterAsync(Current.Revision, new WatchOptions(), resync.Token);
+            await foreach (var update in updates.ConfigureAwait(false))
             {
-                Publish(Current.Apply(response));
-                _delay.Reset();
+                Publish(Current.Apply(update));
             }
         }
         catch (OperationCanceledException) when (!_closed.IsCancellationRequested)
         {
             // The resync interval has elapsed. The caller now reloads the keys.
-        }
-        finally
-        {
-            _delay.OnWatchEnded(startedAt);
         }
     }
 
