@@ -59,13 +59,28 @@ internal sealed class KvClient(Caller caller, LeaseClient leases, TransactionCli
         using var scan = new RangeScan(request);
         while (!scan.IsOver)
         {
-            var (piece, _) = await caller.AskAsync(
-                static (endpoint, scan, limits) => scan.NextAsync(endpoint, limits),
-                scan, isIdempotent: true, cancellationToken).ConfigureAwait(false);
+            var piece = await NextPieceAsync(scan, options, cancellationToken).ConfigureAwait(false);
+            if (piece is null)
+            {
+                break;
+            }
+
             foreach (var kv in piece)
             {
                 yield return KvResponses.Of(kv);
             }
+        }
+
+        if (scan.IsOver)
+        {
+            yield break;
+        }
+
+        var rest = (options ?? new()) with { Revision = request.Revision, Limit = scan.Rest.Limit };
+        var pages = RangePages.ReadAsync(this, keys with { Key = new Bytes(scan.Rest.Key) }, rest, cancellationToken);
+        await foreach (var kv in pages.SelectMany(static page => page.KeyValues).ConfigureAwait(false))
+        {
+            yield return kv;
         }
     }
 
@@ -113,6 +128,24 @@ internal sealed class KvClient(Caller caller, LeaseClient leases, TransactionCli
             new CompactionRequest { Revision = revision, Physical = waitForSpace },
             isIdempotent: false, cancellationToken).ConfigureAwait(false);
         return new Answer(caller.HeaderOf(from, response.Header));
+    }
+
+    // Returns null if the server cannot stream, like etcd before 3.7, and the rest can be read in pages instead.
+    private async Task<IReadOnlyList<Protocol.KeyValue>?> NextPieceAsync(
+        RangeScan scan, GetOptions? options, CancellationToken cancellationToken)
+    {
+        try
+        {
+            var (piece, _) = await caller.AskAsync(
+                static (endpoint, scan, limits) => scan.NextAsync(endpoint, limits),
+                scan, isIdempotent: true, cancellationToken).ConfigureAwait(false);
+            return piece;
+        }
+        catch (QuorateException error) when (error.Reason == QuorateErrorReason.Unsupported
+            && options is null or { SortBy: SortBy.Key, Order: not SortOrder.Descending })
+        {
+            return null;
+        }
     }
 
     private async Task<PutAnswer> SendAsync(PutRequest request, long startedAt, CancellationToken cancellationToken)

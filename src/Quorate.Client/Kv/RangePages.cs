@@ -10,6 +10,9 @@ internal static class RangePages
 {
     private const int PageKeys = 1000;
 
+    // A page grows to about this size, counting each key with its metadata.
+    private const int PageBytes = 8 << 20, KeyOverheadBytes = 32;
+
     /// <summary>Returns at least one page. A page may be empty, and a folder is returned as its first key.</summary>
     public static async IAsyncEnumerable<Page> ReadAsync(
         IKvClient kv, KeyRange keys, GetOptions options, [EnumeratorCancellation] CancellationToken cancellationToken)
@@ -41,7 +44,7 @@ internal static class RangePages
             }
 
             // Later pages are full whatever the limit: a server that ignores the filter may need many to reach it.
-            next = next with { Limit = PageKeys, Revision = revision };
+            next = next with { Limit = NextPageKeys(response, lastFolder), Revision = revision };
             var last = response.KeyValues[^1].Key;
             byte[] after = IsIn(lastFolder, last) ? KeyFolders.After(lastFolder.Span) : [.. last.Span, 0];
             keys = keys with { Key = after };
@@ -53,6 +56,20 @@ internal static class RangePages
     {
         var length = KeyFolders.FolderOf(key.Span, depth).Length;
         return length == 0 ? Bytes.Empty : key.Memory[..length];
+    }
+
+    // For each page, etcd counts all remaining keys of the range, so pages of a fixed size would take quadratic time.
+    // A member that applies the filters returns no count. A page that was mostly one folder was already too large.
+    private static long NextPageKeys(GetAnswer page, Bytes lastFolder)
+    {
+        var keys = page.KeyValues;
+        if (page.Count <= keys.Count || IsIn(lastFolder, keys[keys.Count / 2].Key))
+        {
+            return PageKeys;
+        }
+
+        var bytes = keys.Sum(static one => (long)one.Key.Length + one.Value.Length + KeyOverheadBytes);
+        return Math.Max(PageKeys, Math.Min(2L * keys.Count, PageBytes / (bytes / keys.Count)));
     }
 
     private static bool IsIn(Bytes folder, Bytes key) => !folder.IsEmpty && key.Span.StartsWith(folder.Span);

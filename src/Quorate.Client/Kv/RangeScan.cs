@@ -15,6 +15,9 @@ internal sealed class RangeScan(RangeRequest rest) : IDisposable
     private AsyncServerStreamingCall<RangeStreamResponse>? _stream;
     private Endpoint? _from;
 
+    /// <summary>The request for the remaining keys.</summary>
+    public RangeRequest Rest => rest;
+
     /// <summary>Whether everything was read.</summary>
     public bool IsOver { get; private set; }
 
