@@ -42,22 +42,35 @@ internal static class ProviderConfiguration
         });
     }
 
-    // Registers a client for the connection string that the section contains or names. Returns the client's service
-    // key, or null if there is no such string. Aspire puts the connection string's name in ServiceKey.
+    // Registers a client for the connection that the section contains or names. Returns the client's service key, or
+    // null if there is no such connection. Aspire puts the connection's name in ServiceKey.
     private static string? AddClient(IServiceCollection services, IConfigurationSection section, IConfiguration root)
     {
-        var name = section.Find("ConnectionName");
-        var connectionName = name ?? section["ServiceKey"] ?? "";
-        var (path, connectionString) = section.Find("ConnectionString") is { } own
-            ? ($"{section.Path}:ConnectionString", own)
-            : (ConnectionNames.PathOf(connectionName), root.FindConnectionString(connectionName));
-        if (connectionString is null)
+        if (section.Find("ConnectionString") is { } own)
         {
-            return name is null ? null : throw new OrleansConfigurationException(
-                $"{section.Path}:ConnectionName is '{name}', but {path} is not set.");
+            var ownPath = $"{section.Path}:ConnectionString";
+            services.AddKeyedQuorateClient(ownPath, own);
+            return ownPath;
         }
 
-        services.AddKeyedQuorateClient(path, connectionString);
+        var name = section.Find("ConnectionName") ?? section.Find("ServiceKey");
+        if (name is null || !root.HasConnection(name))
+        {
+            return section.Find("ConnectionName") is null ? null : throw new OrleansConfigurationException(
+                $"{section.Path}:ConnectionName is '{name}', but {ConnectionNames.PathOf(name!)} is not set.");
+        }
+
+        var path = ConnectionNames.PathOf(name);
+        services.AddKeyedQuorateClient(path, settings => settings.Read(() =>
+        {
+            root.ReadConnection(name, settings);
+
+            // Existing silos keep their keys under the prefix of the connection string alone, and must still find them.
+            if (root.FindConnectionString(name) is { } text)
+            {
+                settings.Prefix = new QuorateClientSettings { ConnectionString = text }.Prefix;
+            }
+        }));
         return path;
     }
 

@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Diagnostics.HealthChecks;
+using Microsoft.Extensions.Options;
 using Orleans.Storage;
 
 namespace Quorate.Hosts.Tests;
@@ -24,6 +25,24 @@ public sealed class ProviderConfigurationTests(ProviderFixture node) : IClassFix
         await silo.GetRequiredService<IGrainStorage>().WriteStateAsync("s", grain, new GrainState<int>(1));
 
         Assert.Equal(4, (await node.Kv.GetAsync(KeyRange.Prefix(prefix))).Count);
+    }
+
+    [Theory]
+    [InlineData("ConnectionStrings:kv", "")]
+    [InlineData("Aspire:Quorate:kv:ConnectionString", "app/")]
+    public void Named_connection_has_the_settings_of_its_section_but_stored_keys_do_not_move(string path, string prefix)
+    {
+        var silo = node.Build(
+            [
+                $"{path}={node.Cluster.ConnectionString}", "Aspire:Quorate:kv:CallTimeout=00:01:23",
+                "Aspire:Quorate:Prefix=app/", "Orleans:Clustering:ProviderType=Quorate",
+                "Orleans:Clustering:ConnectionName=kv",
+            ],
+            builder => builder.UseOrleans());
+
+        var settings = silo.GetRequiredService<IOptionsMonitor<QuorateClientSettings>>().Get("ConnectionStrings:kv");
+
+        Assert.Equal((TimeSpan.FromSeconds(83), prefix), (settings.CallTimeout, $"{settings.Prefix}"));
     }
 
     [Theory]
