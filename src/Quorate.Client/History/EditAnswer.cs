@@ -24,4 +24,7 @@ public sealed record EditAnswer(
 
     /// <summary>Gets the time of <see cref="ResolvedRevision"/>, if it is known.</summary>
     public DateTimeOffset? ResolvedTime { get; init; }
+
+    /// <summary>Gets the <see cref="EditOptions.Cursor"/> of the next part. It is empty if no part follows.</summary>
+    public Bytes Cursor { get; init; }
 }

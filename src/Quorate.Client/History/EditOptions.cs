@@ -23,4 +23,17 @@ public record EditOptions
     /// holder. By default they are skipped, unless the call names a single key.
     /// </summary>
     public bool IncludeLeased { get; init; }
+
+    /// <summary>
+    /// Gets a value indicating whether the call handles only one part of the edit, so that an edit of any size can be
+    /// written in several revisions. Repeat the call with <see cref="Cursor"/> for the other parts.
+    /// </summary>
+    /// <remarks>
+    /// Such an edit is not atomic. It accepts keys that already have their new state, so it can start over after an
+    /// interruption. Each part of a revert keeps the history that it needs for 10 minutes.
+    /// </remarks>
+    public bool InParts { get; init; }
+
+    /// <summary>Gets the <see cref="EditAnswer.Cursor"/> of the previous part. It is empty for the first.</summary>
+    public Bytes Cursor { get; init; }
 }

@@ -180,7 +180,8 @@ internal sealed class HistoryClient(Caller caller) : IHistoryClient
             var previewed = options with { Preview = plan.Preview };
             try
             {
-                if (plan.Differences.Count == 0)
+                // An empty part is still sent, because the last one releases the history.
+                if (plan.Differences.Count == 0 && !options.InParts)
                 {
                     return plan;
                 }
@@ -203,6 +204,7 @@ internal sealed class HistoryClient(Caller caller) : IHistoryClient
             Preview = options.Preview.Wire,
             RequestId = ByteString.CopyFrom(RandomNumberGenerator.GetBytes(options.DryRun ? 0 : RequestIdBytes)),
             IncludeLeased = options.IncludeLeased,
+            Part = options.InParts ? new() { Cursor = options.Cursor.Wire } : null,
         };
         wire.Exclude.Add(options.Exclude.Select(
             static keys => new Protocol.V1.KeySpan { Key = keys.Key.Wire, RangeEnd = keys.End.Wire }));
@@ -215,6 +217,16 @@ internal sealed class HistoryClient(Caller caller) : IHistoryClient
                 QuorateErrorReason.Unsupported,
                 $"{from.Name} runs an older version of Quorate, which cannot exclude keys or protect keys with a "
                 + "lease; nothing was written; upgrade it, or edit narrower prefixes or single keys")
+            {
+                Endpoint = from.Name,
+            };
+        }
+
+        if (options is { InParts: true, DryRun: true } && response.Next is null)
+        {
+            throw new QuorateException(
+                QuorateErrorReason.Unsupported,
+                $"{from.Name} runs an older version of Quorate, which cannot work in parts; upgrade it")
             {
                 Endpoint = from.Name,
             };
@@ -257,6 +269,7 @@ internal sealed class HistoryClient(Caller caller) : IHistoryClient
             Warnings = [.. summary.Warnings.Select(static warning => warning.Message)],
             ResolvedRevision = summary.ResolvedRevision,
             ResolvedTime = TimeOf(summary.ResolvedUnixMs),
+            Cursor = new Bytes(response.Next?.Cursor ?? ByteString.Empty),
         };
     }
 

@@ -10,7 +10,8 @@ namespace Quorate.Client;
 /// <para>
 /// A revert, copy or move writes one revision or nothing, and needs read and write permission on its keys. The client
 /// retries it within the call timeout, and it is applied only once. It fails with
-/// <see cref="QuorateErrorReason.Conflict"/> if other clients keep changing its keys.
+/// <see cref="QuorateErrorReason.Conflict"/> if other clients keep changing its keys. One that is too large for a
+/// revision needs <see cref="EditOptions.InParts"/>.
 /// </para>
 /// </remarks>
 public interface IHistoryClient

@@ -24,15 +24,19 @@ internal sealed class EditPlan
     private readonly KeyEdit _edit;
     private readonly bool _isOneKey;
     private readonly HistoryToken? _preview;
+    private readonly EditPart? _part;
     private readonly List<KeySpan> _reads = [];
     private readonly List<VersionPair> _writes = [];
     private StateHash _digest;
     private HistoryFault? _changeSincePreview;
+    private HistoryFault? _firstFinishedKey;
+    private int _keyCount;
 
     private EditPlan(ReadView view, KeyEdit edit, HistoryToken? preview)
     {
         (_view, _history, _edit, _preview) = (view, view.History, edit, preview);
         (_isOneKey, Resolved) = (edit.Reads is [{ RangeEnd.IsEmpty: true }, ..], view.Revision.Value);
+        _part = edit.Cursor is null ? null : EditPart.Find(edit, preview);
     }
 
     /// <summary>Why the edit is not possible. If it is set, there are no changes.</summary>
@@ -74,6 +78,9 @@ internal sealed class EditPlan
     /// <summary>Recognizes keys that a program owns although they have no lease.</summary>
     private Func<ReadOnlySpan<byte>, bool>? IsMembership { get; init; }
 
+    // Notes about the edit as a whole come only with its first part.
+    private bool IsFirstPart => _part?.IsFirst != false;
+
     /// <summary>Plans an edit that has already been validated. Comparing values may block on the disk.</summary>
     public static EditPlan Create(
         ReadView view, KeyEdit edit, long nowMs, ReadOnlyMemory<byte> preview = default, EditAttempts? attempts = null,
@@ -86,11 +93,18 @@ internal sealed class EditPlan
         var fault = edit switch
         {
             _ when !preview.IsEmpty && plan._preview is null => new(HistoryError.InvalidPreview),
-            KeyEdit.Revert revert => plan.Revert(revert, plan._preview?.From ?? attempts?.Target, nowMs),
+            _ when edit.Cursor is not null && plan._part is null => new(HistoryError.InvalidCursor),
+            KeyEdit.Revert revert =>
+                plan.Revert(revert, plan._preview?.From ?? plan._part?.Target ?? attempts?.Target, nowMs),
             KeyEdit.Undo undo => plan.Undo(undo),
             KeyEdit.Delete delete => plan.Delete(delete),
             _ => plan.Copy((KeyEdit.Copy)edit),
         };
+        if (fault?.Error != HistoryError.TooLarge)
+        {
+            fault = plan._firstFinishedKey ?? fault;
+        }
+
         plan.Fault = plan.CheckPreview(fault) ?? plan.Finish(request, attempts ?? new());
         return plan;
     }
@@ -114,9 +128,27 @@ internal sealed class EditPlan
 
     private static KeptVersion? Live(KeptVersion? latest) => latest is { IsDelete: false } ? latest : null;
 
-    private static HistoryFault? PlanUntilFault(
-        IEnumerable<KeptVersion> versions, Func<KeptVersion, HistoryFault?> plan) =>
-        versions.Select(plan).FirstOrDefault(static fault => fault is not null);
+    private HistoryFault? PlanUntilFault(IEnumerable<KeptVersion> versions, Func<KeptVersion, HistoryFault?> plan)
+    {
+        foreach (var version in versions)
+        {
+            if (plan(version) is { } fault)
+            {
+                return fault;
+            }
+
+            if (_part?.TryEndAfter(version, _writes.Count, Bytes) == true)
+            {
+                break;
+            }
+        }
+
+        return null;
+    }
+
+    // The newest change of each key that this plan may cover.
+    private IEnumerable<KeptVersion> LatestIn(SpanSet keys) =>
+        (_part?.Select(keys) ?? keys.Ranges).SelectMany(_history.Keys);
 
     // Plans the writes that return the selected keys to their state at an earlier point in history.
     private HistoryFault? Revert(KeyEdit.Revert revert, long? resolved, long nowMs)
@@ -147,10 +179,19 @@ internal sealed class EditPlan
         // A key that is compacted beyond the target was purged. It cannot be restored, so it is listed as skipped.
         SkipPurged(scope, target);
         var fault = PlanUntilFault(
-            scope.Keys.Ranges.SelectMany(_history.Keys).Where(latest => _history.FloorOf(latest.Key, []) <= target),
+            LatestIn(scope.Keys).Where(latest => _history.FloorOf(latest.Key, []) <= target),
             latest => PlanChange(new VersionPair(Live(latest), latest.At(target))));
-        Warnings.AddRange(EditWarning.OfPartialRevisions(_view, _writes.SelectMany(UndoneRevisions), scope.Keys));
+        WarnOfPartialRevisions(_writes.SelectMany(UndoneRevisions), scope);
         return fault;
+    }
+
+    // The search reads whole revisions, so a part does not repeat that of its preview.
+    private void WarnOfPartialRevisions(IEnumerable<long> undone, EditScope scope)
+    {
+        if (_part is null || _preview is null)
+        {
+            Warnings.AddRange(EditWarning.OfPartialRevisions(_view, undone, scope.Keys));
+        }
     }
 
     private IEnumerable<long> UndoneRevisions(VersionPair write)
@@ -171,32 +212,67 @@ internal sealed class EditPlan
         }
 
         Resolved = undo.Revision;
-        if (scope.PurgedAt(Resolved - 1).Any() && !UndoCheck.IsAllKept(_view, Resolved))
+        if (IsFirstPart && scope.PurgedAt(Resolved - 1).Any() && !UndoCheck.IsAllKept(_view, Resolved))
         {
             // The revision may have changed purged keys, which cannot be restored. Report them as skipped.
             SkipPurged(scope, Resolved - 1);
         }
 
-        Warnings.AddRange(EditWarning.OfPartialRevisions(_view, [Resolved], scope.Keys));
-        return PlanUntilFault(
-            ChangeSource.Of(_view, Resolved)
-                .Where(change => scope.Keys.Contains(change.Key) && _history.FloorOf(change.Key, []) < Resolved),
-            UndoChange);
+        WarnOfPartialRevisions(IsFirstPart ? [Resolved] : [], scope);
+        if (_part is null)
+        {
+            var changes = ChangeSource.Of(_view, Resolved).Where(change => scope.Keys.Contains(change.Key));
+            return PlanUntilFault(changes, UndoChange);
+        }
+
+        // A revision lists its changes in the order of their writes, but parts need them in key order.
+        return PlanUntilFault(LatestIn(scope.Keys), latest =>
+        {
+            var visits = 0L;
+            var change = ChangeSource.Rewind(latest, Resolved, ref visits);
+            return change?.Revision == Resolved && _view.Shows(latest.Key) ? UndoChange(change.Value) : null;
+        });
     }
 
     private HistoryFault? UndoChange(KeptVersion change)
     {
-        var key = change.Key.ToArray();
+        if (_history.FloorOf(change.Key, []) >= Resolved)
+        {
+            // The key was purged, and is already listed as skipped.
+            return null;
+        }
+
         var latest = _history.Latest(change.Key)!.Value;
+        var pair = new VersionPair(Live(latest), change.Before);
         var isStillCurrent = new VersionPair(Live(change), Live(latest)).IsUnchanged(out _);
         if (isStillCurrent)
         {
-            return PlanChange(new VersionPair(Live(latest), change.Before));
+            return PlanChange(pair);
         }
 
         // The key was overwritten since. That fails the undo, unless the undo would skip the key anyway.
         var isSkipped = SkipIfOwned(Live(latest)) || SkipIfOwned(Live(change)) || SkipIfOwned(change.Before);
-        return isSkipped ? null : new(HistoryError.Overwritten, latest.Revision, key);
+        if (isSkipped)
+        {
+            return null;
+        }
+
+        var conflict = new HistoryFault(HistoryError.Overwritten, latest.Revision, change.Key.ToArray());
+        return pair.IsUnchanged(out _) ? OnFinishedKey(pair with { Change = change }, conflict) : conflict;
+    }
+
+    // Handles a key that conflicts only because it already has its new state. An edit in parts accepts it, so that it
+    // can continue after an interruption. Any other edit fails, but first counts the key toward its size, so that a
+    // large edit is still reported as too large once some of its parts are written.
+    private HistoryFault? OnFinishedKey(VersionPair pair, HistoryFault conflict)
+    {
+        if (_part is not null)
+        {
+            return null;
+        }
+
+        _firstFinishedKey ??= conflict;
+        return AddToSize(pair);
     }
 
     private HistoryFault? Delete(KeyEdit.Delete delete) => PlanUntilFault(
@@ -206,12 +282,13 @@ internal sealed class EditPlan
     // Plans a copy or move, and returns the first fault or null. Pruning deletes the keys that the source lacks.
     private HistoryFault? Copy(KeyEdit.Copy copy)
     {
-        if (!LiveKeys(copy.SourceKeys).Any())
+        if (IsFirstPart && !LiveKeys(copy.SourceKeys).Any())
         {
             return new(HistoryError.NoSource, Key: copy.Source.ToArray());
         }
 
-        if (PlanUntilFault(LiveKeys(copy.SourceKeys), source => CopyKey(copy, source)) is { } fault)
+        var sources = LatestIn(new SpanSet([copy.SourceKeys]));
+        if (PlanUntilFault(sources, source => source.IsDelete ? null : CopyKey(copy, source)) is { } fault)
         {
             return fault;
         }
@@ -233,7 +310,8 @@ internal sealed class EditPlan
 
         if (pair.Before is not null && !copy.Overwrites)
         {
-            return new(HistoryError.DestinationExists, Key: key);
+            var conflict = new HistoryFault(HistoryError.DestinationExists, Key: key);
+            return !copy.IsMove && pair.IsUnchanged(out _) ? OnFinishedKey(pair, conflict) : conflict;
         }
 
         var isUnchanged = pair.IsUnchanged(out _);
@@ -342,7 +420,7 @@ internal sealed class EditPlan
     // A purge leaves no trace of a deleted key, so a purged range without a changed key is listed by its start.
     private void SkipPurged(EditScope scope, long revision)
     {
-        foreach (var range in scope.PurgedAt(revision))
+        foreach (var range in IsFirstPart ? scope.PurgedAt(revision) : [])
         {
             var keys = _history.Keys(range).Where(latest => latest.Revision > revision)
                 .Select(static latest => latest.Key.ToArray()).DefaultIfEmpty(range.Key.ToArray());
@@ -375,8 +453,14 @@ internal sealed class EditPlan
         _digest.Add(pair.Key);
         AddToDigest(pair.Before);
         AddToDigest(pair.After);
+        return AddToSize(pair);
+    }
+
+    private HistoryFault? AddToSize(VersionPair pair)
+    {
+        _keyCount++;
         Bytes += TransactionLimits.ItemBytes + pair.Key.Length + (pair.After?.ValueLength ?? 0);
-        return _writes.Count > KeysMax || Bytes > BytesMax ? new(HistoryError.TooLarge) : null;
+        return _keyCount > KeysMax || Bytes > BytesMax ? new(HistoryError.TooLarge) : null;
     }
 
     private void AddToDigest(KeptVersion? version)
@@ -412,7 +496,7 @@ internal sealed class EditPlan
     {
         var digest = (long)_digest.Value;
         var unread = attempts.OnPlanned(Resolved, digest);
-        KeySpan[] ranges = _edit is KeyEdit.Undo
+        KeySpan[] ranges = _edit is KeyEdit.Undo || _part is not null
             ? []
             : [.. _edit.Reads.SelectMany(_edit.Rules.Select).SelectMany(unread.SubtractFrom)];
         var covered = new SpanSet(ranges);
@@ -426,7 +510,8 @@ internal sealed class EditPlan
 
         Changes = VersionSelection.OfEdit(_writes);
         Skipped.Sort(static (one, other) => KeyRange.Order.Compare(one.Key, other.Key));
-        Preview = (_preview ?? new HistoryToken(Resolved, _view.Revision.Value, digest)).ToBytes(request);
+        var token = _preview ?? new HistoryToken(Resolved, _view.Revision.Value, digest, _part?.End ?? default);
+        Preview = token.ToBytes(request);
         return null;
     }
 }

@@ -12,7 +12,7 @@ namespace Quorate.Mvcc;
 /// </param>
 /// <param name="To">The last revision of a diff, the next revision of a listing, or the revision of a preview.</param>
 /// <param name="State">For a listing, how many changes at <c>To</c> were returned. For a preview, its digest.</param>
-/// <param name="Key">The key at which to continue.</param>
+/// <param name="Key">The key at which to continue. For a preview, the end of its part.</param>
 internal readonly record struct HistoryToken(long From, long To, long State, ReadOnlyMemory<byte> Key = default)
 {
     private const int NumberBytes = 3 * sizeof(long), HeadBytes = NumberBytes + sizeof(ulong);

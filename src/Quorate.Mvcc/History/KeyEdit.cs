@@ -14,6 +14,11 @@ internal abstract record KeyEdit
 
     public EditRules Rules { get; init; } = EditRules.Default;
 
+    /// <summary>
+    /// Selects one <see cref="EditPart"/>, and is empty for the first. If it is null, the edit is one commit.
+    /// </summary>
+    public ReadOnlyMemory<byte>? Cursor { get; init; }
+
     /// <summary>The label that identifies this edit's transaction in conflict reports.</summary>
     public virtual string Label => "revert";
 
@@ -26,7 +31,11 @@ internal abstract record KeyEdit
     /// <summary>
     /// Encodes the edit as bytes that identify it uniquely. Request ids depend on this encoding, so it must not change.
     /// </summary>
-    public byte[] Identify() => [.. Rules.Identify(), .. IdentifyArguments()];
+    public byte[] Identify()
+    {
+        var part = Cursor is { } cursor ? HistoryToken.Identify($"part", cursor, default) : [];
+        return [.. part, .. Rules.Identify(), .. IdentifyArguments()];
+    }
 
     protected abstract byte[] IdentifyArguments();
 

@@ -21,7 +21,8 @@ internal static class UndoCheck
         if (revision > floor)
         {
             // The history is there, but an undo of the whole revision must not leave out keys hidden from the caller.
-            return undo.Keys is null && HasHiddenKeys(view, revision) ? new(HistoryError.HiddenKeys, revision) : null;
+            var mayHideKeys = undo.Keys is null && view.Scope is not null;
+            return mayHideKeys && HasHiddenKeys(view, revision) ? new(HistoryError.HiddenKeys, revision) : null;
         }
 
         // The revision is compacted, but it can still be undone if a history policy has kept all its changes and the

@@ -15,6 +15,9 @@ public static class TypedCommand
     private const string ClusterOption = "--cluster-id";
     private const string UnknownCluster = $"{ClusterOption} CLUSTER_ID";
 
+    /// <summary>The option that lets a revert, copy or move write several revisions.</summary>
+    internal const string InPartsOption = "--in-parts";
+
     /// <summary>The command that discards all history.</summary>
     internal const string Compact = $"quorate compact {UnknownCluster}";
 
@@ -99,6 +102,10 @@ public static class TypedCommand
     /// <summary>The command that undoes the changes of one revision under a prefix.</summary>
     internal static string Revert(string prefix, long revision) =>
         $"quorate revert {Word(prefix)} --revision {revision} {UnknownCluster}";
+
+    /// <summary>The command that runs a revert, copy or move in parts.</summary>
+    internal static string InParts(string command, IEnumerable<string> arguments) =>
+        $"quorate {command} {string.Join(' ', arguments.Select(Word))} {InPartsOption} {UnknownCluster}";
 
     /// <summary>
     /// The command that replaces a member, in backticks. If the member's id is unknown, it only names the command.

@@ -39,7 +39,8 @@ public sealed class PrefixFieldTests
     [
         "KeyValue.value", "PutRequest.value", "Compare.value", "Write.value", "CommitRequest.request_id",
         "ChangesRequest.cursor", "ChangesResponse.cursor", "RangeAtRequest.cursor", "RangeAtResponse.cursor",
-        "DiffRequest.cursor", "DiffResponse.cursor", "EditOptions.preview", "EditOptions.request_id",
+        "DiffRequest.cursor", "DiffResponse.cursor", "EditPart.cursor", "EditOptions.preview",
+        "EditOptions.request_id",
         "EditResponse.preview", "SnapshotResponse.blob",
     ];
 

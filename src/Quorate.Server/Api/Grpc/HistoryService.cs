@@ -159,7 +159,7 @@ internal sealed class HistoryService(ServiceLayer services, GrpcCalls calls) : H
     {
         var options = OptionsOf(context) with { RequestId = how.RequestId.Memory };
         KeySpan[] excluded = [.. how.Exclude.Select(static span => ToKeys(span.Key, span.RangeEnd))];
-        edit = edit with { Rules = new(excluded, how.IncludeLeased) };
+        edit = edit with { Rules = new(excluded, how.IncludeLeased), Cursor = how.Part?.Cursor.Memory };
         return ResponseOf(calls.Settle(await services.Edits.RunAsync(edit, how.DryRun, how.Preview.Memory, options)));
     }
 
@@ -172,6 +172,7 @@ internal sealed class HistoryService(ServiceLayer services, GrpcCalls calls) : H
             Skipped = { result.Skipped.Select(KvOf) },
             Preview = UnsafeWrap(result.Preview),
             Revision = result.Revision,
+            Next = result.Cursor is { } cursor ? new() { Cursor = UnsafeWrap(cursor) } : null,
             Summary = new()
             {
                 ResolvedRevision = result.Resolved.Revision,

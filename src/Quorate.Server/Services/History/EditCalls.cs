@@ -22,6 +22,9 @@ internal sealed record EditResult(
 
     /// <inheritdoc cref="EditPlan.Resolved"/>
     public (long Revision, long UnixMs) Resolved { get; init; }
+
+    /// <summary>For a part, the cursor of the next one, which is empty after the last.</summary>
+    public byte[]? Cursor { get; init; }
 }
 
 /// <summary>
@@ -40,7 +43,7 @@ internal sealed class EditCalls(KvCalls kv, HistoryCalls history)
     // The size limit allows extra space for the command header. EditPlan enforces the exact limit.
     private static readonly CommandBounds Bounds = CommandBounds.Usual with { BytesMax = EditPlan.BytesMax + 4096 };
 
-    /// <summary>Performs an edit in one revision.</summary>
+    /// <summary>Performs an edit, or one part of it, in one revision.</summary>
     /// <param name="edit">The edit.</param>
     /// <param name="isDryRun">Only returns what would change.</param>
     /// <param name="preview">
@@ -55,6 +58,57 @@ internal sealed class EditCalls(KvCalls kv, HistoryCalls history)
             return invalid;
         }
 
+        if (edit.Cursor is null)
+        {
+            return await CommitAsync(edit, isDryRun, preview, options);
+        }
+
+        if (!isDryRun && preview.IsEmpty)
+        {
+            return Failure.Invalid("a part needs the preview of its dry run, which says where it ends");
+        }
+
+        if (!(await CommitAsync(edit, isDryRun, preview, options)).TryGet(out var part, out var error))
+        {
+            return error;
+        }
+
+        var cursor = EditPart.CursorAfter(edit, preview.IsEmpty ? part.Preview : preview);
+        if (!isDryRun && cursor is [])
+        {
+            await new EditPin(kv, edit, part.Resolved.Revision, options).ReleaseAsync();
+        }
+
+        return part with { Cursor = cursor };
+    }
+
+    /// <summary>Plans an edit like a dry run, but needs only read permission and returns no token.</summary>
+    public async ValueTask<Outcome<EditResult>> CompareAsync(KeyEdit.Copy edit, CallOptions options) =>
+        HistoryFailures.Validate(edit) ?? await HistoryRead.RunAsync<EditResult>(
+            kv.Reads, Privilege.Read(edit.Reads), options with { Level = ReadLevel.Default }, context =>
+            {
+                var plan = CreatePlan(context.View, edit, preview: default, attempts: null);
+                return plan.Fault is { } fault
+                    ? HistoryFailures.Of(fault, context.View.Revision)
+                    : new PendingCopy<EditResult>(
+                        ResponseBytesOf(plan), () => ResultOf(context.View, edit, plan) with { Preview = [] });
+            });
+
+    /// <summary>Returns the keys that a plan would skip, for a client that writes the others itself.</summary>
+    public async ValueTask<Outcome<EditResult>> ClassifyAsync(
+        IReadOnlyList<PlannedKey> keys, bool includesLeased, CallOptions options) =>
+        HistoryFailures.Validate(keys) ?? await HistoryRead.RunAsync<EditResult>(
+            kv.Reads, Privilege.Read([.. keys.Select(static one => new KeySpan(one.Key))]), options, context =>
+            {
+                var skipped = KeyClassifier.FindSkipped(keys, includesLeased, context.View);
+                return new PendingCopy<EditResult>(
+                    HistoryCalls.Copies * skipped.Sum(static skip => skip.Bytes),
+                    () => new(context.View.Revision, Revision: 0, [], skipped, []) { SkippedCount = skipped.Count });
+            });
+
+    private async ValueTask<Outcome<EditResult>> CommitAsync(
+        KeyEdit edit, bool isDryRun, ReadOnlyMemory<byte> preview, CallOptions options)
+    {
         options = options with { Level = ReadLevel.Default, Bounds = Bounds };
         var needed = Privilege.Run(new CommitCommand { Reads = edit.Reads, Removes = edit.Writes });
         var attempts = new EditAttempts();
@@ -71,6 +125,11 @@ internal sealed class EditCalls(KvCalls kv, HistoryCalls history)
             if (plan.Commit is null)
             {
                 return plan.Result;
+            }
+
+            if (await new EditPin(kv, edit, plan.Result.Resolved.Revision, options).RenewAsync() is { } unpinned)
+            {
+                return unpinned;
             }
 
             var written = await kv.WriteAsync(plan.Commit, options with { RequestId = plan.Id });
@@ -108,30 +167,6 @@ internal sealed class EditCalls(KvCalls kv, HistoryCalls history)
             }
         }
     }
-
-    /// <summary>Plans an edit like a dry run, but needs only read permission and returns no token.</summary>
-    public async ValueTask<Outcome<EditResult>> CompareAsync(KeyEdit.Copy edit, CallOptions options) =>
-        HistoryFailures.Validate(edit) ?? await HistoryRead.RunAsync<EditResult>(
-            kv.Reads, Privilege.Read(edit.Reads), options with { Level = ReadLevel.Default }, context =>
-            {
-                var plan = CreatePlan(context.View, edit, preview: default, attempts: null);
-                return plan.Fault is { } fault
-                    ? HistoryFailures.Of(fault, context.View.Revision)
-                    : new PendingCopy<EditResult>(
-                        ResponseBytesOf(plan), () => ResultOf(context.View, edit, plan) with { Preview = [] });
-            });
-
-    /// <summary>Returns the keys that a plan would skip, for a client that writes the others itself.</summary>
-    public async ValueTask<Outcome<EditResult>> ClassifyAsync(
-        IReadOnlyList<PlannedKey> keys, bool includesLeased, CallOptions options) =>
-        HistoryFailures.Validate(keys) ?? await HistoryRead.RunAsync<EditResult>(
-            kv.Reads, Privilege.Read([.. keys.Select(static one => new KeySpan(one.Key))]), options, context =>
-            {
-                var skipped = KeyClassifier.FindSkipped(keys, includesLeased, context.View);
-                return new PendingCopy<EditResult>(
-                    HistoryCalls.Copies * skipped.Sum(static skip => skip.Bytes),
-                    () => new(context.View.Revision, Revision: 0, [], skipped, []) { SkippedCount = skipped.Count });
-            });
 
     private static long ResponseBytesOf(EditPlan plan) =>
         HistoryCalls.Copies * (plan.Changes.Bytes + plan.SkippedBytes);
@@ -182,7 +217,9 @@ internal sealed class EditCalls(KvCalls kv, HistoryCalls history)
         var plan = CreatePlan(view, edit, preview, attempts);
         if (plan.Fault is { } fault)
         {
-            return HistoryFailures.Of(fault, view.Revision);
+            return fault.Error == HistoryError.TooLarge
+                ? HistoryFailures.TooLarge(edit, plan.Resolved)
+                : HistoryFailures.Of(fault, view.Revision);
         }
 
         // Authorize again after planning, because only the plan shows which leases the edit uses and which keys an undo

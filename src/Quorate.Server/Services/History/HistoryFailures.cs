@@ -152,11 +152,59 @@ internal static class HistoryFailures
         HistoryError.DestinationExists => Conflict(
             $"the key {Quote(fault.Key)} already exists", "choose another destination, or use the overwrite option",
             KeyExists),
-        _ => new(
-            FailureCode.TooLarge,
-            $"a revert, copy or delete is limited to {EditPlan.KeysMax} keys, a move to {EditPlan.KeysMax / 2}, and "
-            + $"each to {EditPlan.BytesMax >> 20} MiB; nothing was written; do it in parts, with longer prefixes"),
+        _ => TooLarge("use longer prefixes"),
     };
+
+    /// <summary>The error for an edit that exceeds one commit. It names the command that works in parts.</summary>
+    public static Failure TooLarge(KeyEdit edit, long resolvedRevision)
+    {
+        if (edit is KeyEdit.Delete or KeyEdit.Copy { Prunes: true } or { Cursor: not null })
+        {
+            return TooLarge("use longer prefixes");
+        }
+
+        // A command without the caller's selection would change more than was meant.
+        var name = edit is KeyEdit.Copy copy ? (copy.IsMove ? "mv" : "cp") : "revert";
+        var arguments = edit.Rules.Identify() is [] ? ArgumentsOf(edit, resolvedRevision) : null;
+        var command = arguments is null
+            ? $"`quorate {name}` with {TypedCommand.InPartsOption} and the same keys"
+            : $"`{TypedCommand.InParts(name, arguments)}`";
+        return TooLarge($"to work in parts, which is not atomic, run {command}");
+    }
+
+    private static Failure TooLarge(string next) => new(
+        FailureCode.TooLarge,
+        $"a revert, copy or delete is limited to {EditPlan.KeysMax} keys, a move to {EditPlan.KeysMax / 2}, and each "
+        + $"to {EditPlan.BytesMax >> 20} MiB; nothing was written; {next}");
+
+    // The arguments of the command for an edit; null if its keys cannot be typed.
+    private static string[]? ArgumentsOf(KeyEdit edit, long revision) => edit switch
+    {
+        KeyEdit.Undo { Keys: null } => ["--revision", $"{revision}"],
+        KeyEdit.Undo { Keys: { } keys } when ArgumentOf(keys) is { } scope => [scope, "--revision", $"{revision}"],
+        KeyEdit.Revert revert when ArgumentOf(revert.Keys) is { } scope => [scope, "--to", $"{revision}"],
+        KeyEdit.Copy { IsPrefix: true } copy
+            when TextOf(copy.Source.Span) is { } source && TextOf(copy.Destination.Span) is { } destination =>
+            copy.Overwrites ? [source, destination, "--prefix", "--overwrite"] : [source, destination, "--prefix"],
+        _ => null,
+    };
+
+    private static string? ArgumentOf(KeySpan keys)
+    {
+        if (keys.Key.Span is [0] && KeyRange.IsFromKey(keys.RangeEnd.Span))
+        {
+            return "--all";
+        }
+
+        return keys.RangeEnd.Span.SequenceEqual(KeyRange.PrefixEnd(keys.Key.Span)) ? TextOf(keys.Key.Span) : null;
+    }
+
+    // Returns null for a key that cannot be shown exactly, or would be parsed as a flag.
+    private static string? TextOf(ReadOnlySpan<byte> key)
+    {
+        var text = Show(key);
+        return Encoding.UTF8.GetBytes(text).AsSpan().SequenceEqual(key) && !text.StartsWith('-') ? text : null;
+    }
 
     // Validates the keys that an edit excludes or selects. One outside its scope has no effect and is probably a typo.
     private static Failure? Validate(EditRules rules, KeySpan[] scope)
@@ -181,11 +229,9 @@ internal static class HistoryFailures
 
     private static Failure NotAllKept(HistoryFault fault)
     {
-        // The fault's key, if any, is a prefix whose history is kept. The suggested command uses a placeholder if that
-        // prefix cannot be shown exactly, or would be parsed as a flag.
+        // The fault's key, if any, is a prefix whose history is kept.
         var prefix = Show(fault.Key);
-        var canBeTyped = Encoding.UTF8.GetBytes(prefix).AsSpan().SequenceEqual(fault.Key) && !prefix.StartsWith('-');
-        var revert = TypedCommand.Revert(canBeTyped ? prefix : "PREFIX", fault.Revision);
+        var revert = TypedCommand.Revert(TextOf(fault.Key) ?? "PREFIX", fault.Revision);
         var next = fault.Key is null
             ? $"if a policy keeps some of its keys, name their prefix; {KeepMore}"
             : $"its changes under \"{prefix}\" are kept: undo only those with `{revert}`";
