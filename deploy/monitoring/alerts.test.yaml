@@ -86,7 +86,12 @@ tests:
       - {series: 'quorate_storage_wal_gap{instance="good"}', values: 0x60}
       - {series: 'quorate_audit_log_failing{instance="bad"}', values: 1x60}
       - {series: 'quorate_audit_log_failing{instance="good"}', values: 0x60}
+      - {series: 'quorate_puts_stalled{instance="bad"}', values: 1x60}
+      - {series: 'quorate_puts_stalled{instance="good"}', values: 0x43 1 0x15}
     promql_expr_test:
+      - expr: count by (instance) (ALERTS{alertname="QuoratePutsStalled", alertstate="firing"})
+        eval_time: 45m
+        exp_samples: [{labels: '{instance="bad"}', value: 1}]
       - expr: count by (instance) (ALERTS{alertname="QuorateAuditLogFailing", alertstate="firing"})
         eval_time: 45m
         exp_samples: [{labels: '{instance="bad"}', value: 1}]

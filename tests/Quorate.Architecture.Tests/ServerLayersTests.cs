@@ -18,7 +18,7 @@ public sealed class ServerLayersTests
         ["Options"],
         ["Transport"],
         ["Auth"],
-        ["Services"],
+        ["Services", "Health"],
         ["Api"],
         ["Hosting"],
     ];

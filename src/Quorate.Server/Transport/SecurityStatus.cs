@@ -34,10 +34,8 @@ internal sealed class SecurityStatus(ServerOptions options, NodeTls tls, Func<bo
         }
     }
 
-    /// <summary>All current warnings.</summary>
-    public IEnumerable<string> Warnings => tls.ExpiryWarnings.Prepend(Exposure).Append(SharedCa).OfType<string>();
-
-    private string? SharedCa => _peerUrls.Length > 0 && isAuthEnabled() && tls.AcceptsClientsAsPeers
+    /// <summary>A warning if a client certificate would be accepted on the peer port.</summary>
+    public string? SharedCa => _peerUrls.Length > 0 && isAuthEnabled() && tls.AcceptsClientsAsPeers
         ? "Clients and peers share a CA, so a client certificate can bypass permissions on the peer port. Set "
             + "--peer-cert-allowed-cn to the common names of all members, or use a separate CA for peers."
         : null;

@@ -21,17 +21,10 @@ import { onEvent } from './stream.js';
  * @property {{id: string, leaderPriority: number, roundTripMs?: number}[]} [peers]
  * @property {string} nodeState
  * @property {string | null} trouble
- * @property {string[]} warnings
- * @property {{files: number, latest: string} | null} damaged
  * @property {{destination: string, error: string | null, overdue: boolean,
  *   changes?: {ageSeconds: number | null, revision: number | null} | null,
  *   latest: {ageSeconds: number, revision: number, bytes: number} | null} | null} [backup]
  * @property {boolean} changing
- * @property {boolean} noSpace
- * @property {boolean} [diskStalled]
- * @property {boolean} [identityConflict]
- * @property {boolean} [filesMissing]
- * @property {string | null} [walGap]
  * @property {{id: string, cause: string, description: string}[]} [stalled]
  * @property {string} version
  * @property {string} clusterId
@@ -65,7 +58,17 @@ import { onEvent } from './stream.js';
 /** @typedef {ListedMember & MemberFacts} Member */
 
 /**
+ * @typedef {object} Health The server's verdict, which `quorate status --check` reaches too.
+ * @property {'healthy' | 'degraded' | 'unwritable'} verdict
+ * @property {string} label
+ * @property {string} summary
+ * @property {string[]} down The labels of the members that take no part in Raft.
+ * @property {{code: string, severity: string, member: string | null, text: string}[]} problems
+ */
+
+/**
  * @typedef {object} Cluster
+ * @property {Health} health
  * @property {Status} self The status of the node that serves this page.
  * @property {Member[]} members
  * @property {Member | null} leader
@@ -76,7 +79,7 @@ import { onEvent } from './stream.js';
  */
 
 /**
- * @typedef {Pick<Cluster, 'self' | 'alarms' | 'user' | 'adminDenial'> & {members: ListedMember[],
+ * @typedef {Pick<Cluster, 'self' | 'health' | 'alarms' | 'user' | 'adminDenial'> & {members: ListedMember[],
  *   reports: Record<string, {linked: boolean, error: string | null, status?: Status} | undefined>}} ClusterEvent
  */
 
@@ -95,6 +98,11 @@ onEvent('cluster', (/** @type {ClusterEvent} */ event) => {
 
 export function currentCluster() {
   return current;
+}
+
+/** @param {Health} health */
+export function toneOf({ verdict }) {
+  return /** @type {const} */ ({ healthy: 'ok', degraded: 'warn', unwritable: 'danger' })[verdict];
 }
 
 export function resetCluster() {
@@ -117,26 +125,20 @@ export function onCluster(handler, signal) {
  * @param {ClusterEvent} event
  * @returns {Member}
  */
-function describe(member, { self, members, reports }) {
+function describe(member, { self, health, members, reports }) {
   const statusOf = (/** @type {string | undefined} */ id) =>
     (id === self.memberId ? self : reports[id ?? '']?.status ?? null);
   const isSelf = member.id === self.memberId;
   const leader = statusOf(members.find((one) => one.leader)?.id);
   const progress = leader?.followers.find((follower) => follower.id === (member.name || member.id));
   const report = reports[member.id];
-
-  // The leader knows best which followers respond, but a closed connection shows a crash sooner. Without the leader's
-  // report, an open connection is enough, unless the member does not respond and this node cannot serve requests.
-  const isUp = leader && progress?.lastContactMs !== undefined
-    ? (progress.lastContactMs ?? Infinity) < 2 * leader.electionMs && (report?.linked || report?.status)
-    : report?.linked && (report.error === null || self.trouble === null);
   const url = member.clientUrls.find((one) => one.startsWith(location.protocol))
     ?? member.clientUrls.find((one) => /^https?:/.test(one));
   return {
     ...member,
     label: member.name || member.id,
     isSelf,
-    isUp: isSelf || (Boolean(isUp) && member.state !== 'announced'),
+    isUp: isSelf || (!health.down.includes(member.name || member.id) && member.state !== 'announced'),
     stall: (leader ?? self).stalled?.find(({ id }) => id === (member.name || member.id)) ?? null,
     status: statusOf(member.id),
     error: report?.error ?? null,

@@ -306,6 +306,8 @@ public sealed class ClusterStatusTests : IAsyncLifetime
 
         Assert.Equal((1, 6, 6), (one.ExitCode, two.ExitCode, all.ExitCode));
         Assert.StartsWith("""{"health":"degraded","problems":["Quorum at risk""", one.Out);
+        Assert.Contains("""{"code":"member_down","severity":"degraded","member":null,"text":"Quorum at""", one.Out);
+        Assert.Contains("""{"code":"no_status","severity":"degraded","member":"n3",""", one.Out);
         Assert.Contains("quorate member remove a3", one.Out);
         Assert.DoesNotContain("member remove", two.Out);
     }

@@ -75,5 +75,20 @@ public sealed class TraceTests
         Assert.Equal((201, 10_000d), (lines.Length, lines[^1].At));
     }
 
-    private static TraceLine Event(double at) => new("n1") { At = at, Event = new("log", "text", "why") };
+    [Fact]
+    public void Steady_commits_do_not_push_an_election_out_of_the_timeline()
+    {
+        var (feed, position) = (new TraceFeed(), (long?)null);
+        feed.Add(Event(at: 1, "election"));
+
+        for (var at = 2; at <= 1000; at++)
+        {
+            feed.Add(Event(at, RaftNarrator.Commit));
+        }
+
+        Assert.Equal([1, 2, 1000], feed.Read(ref position).Lines.Select(line => line.At));
+    }
+
+    private static TraceLine Event(double at, string kind = "log") =>
+        new("n1") { At = at, Event = new(kind, "text", "why") };
 }

@@ -88,6 +88,21 @@ public sealed class BrowseRouteTests(SecuredNode node) : IClassFixture<SecuredNo
     }
 
     [Fact]
+    public async Task Search_with_a_star_matches_whole_keys_like_get_with_match()
+    {
+        foreach (var key in (string[])["svc/a/health", "svc/a/b/health", "svc/a/healthy"])
+        {
+            await node.PutAsync(key);
+        }
+
+        var (one, any) = (await GetAsync("keys/search?text=svc/*/health", node.Root),
+            await GetAsync("keys/search?text=svc/**/health", node.Root));
+
+        Assert.Equal(["svc/a/health"], Names(one["keys"]));
+        Assert.Equal(["svc/a/b/health", "svc/a/health"], Names(any["keys"]));
+    }
+
+    [Fact]
     public async Task Search_finds_a_deleted_key_after_a_compaction_if_a_policy_keeps_its_history()
     {
         var user = await node.AddUserAsync("trash");
@@ -183,6 +198,7 @@ public sealed class BrowseRouteTests(SecuredNode node) : IClassFixture<SecuredNo
     [InlineData("keys?level=fast", "level must be")]
     [InlineData("keys?depth=2", "unknown parameter")]
     [InlineData("keys/search", "text must have")]
+    [InlineData("keys/search?text=*a*", "invalid pattern")]
     [InlineData("keys/history", "key is required")]
     [InlineData("keys/value?key=YQ&revision=9223372036854775807", "revision must be")]
     [InlineData("leases?id=xyz", "id must be a lease id")]

@@ -58,8 +58,8 @@ public sealed class MemberIdentityTests : IDisposable
     {
         var options = new ServerOptions { ListenPeerUrls = ["https://0.0.0.0:1"], PeerTls = _peer.Context.Options };
 
-        Assert.Contains("share a CA", Assert.Single(new SecurityStatus(options, _node, static () => true).Warnings));
-        Assert.Empty(new SecurityStatus(options, _node, static () => false).Warnings);
+        Assert.Contains("share a CA", new SecurityStatus(options, _node, static () => true).SharedCa);
+        Assert.Null(new SecurityStatus(options, _node, static () => false).SharedCa);
     }
 
     [Theory]

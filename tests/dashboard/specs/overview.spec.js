@@ -81,6 +81,7 @@ test('a corrupt member without a leader shows the alarm, and no advice that eras
       ...event,
       members: event.members.map((member) => ({ ...member, leader: false })),
       alarms: [{ alarm: 'CORRUPT', memberId: event.self.memberId }],
+      health: { ...event.health, verdict: 'unwritable', label: 'Alarm', summary: 'data corruption was detected' },
     });
     JSON.parse = (text) => parse(text, (_, value) => (value?.self?.nodeState ? corrupt(value) : value));
   });
@@ -96,13 +97,15 @@ test('a stalled member is named with its cause, and does not count as up', async
   await page.addInitScript(() => {
     const { parse } = JSON;
     const stalled = [{ id: 'n3', cause: 'link', description: 'receives no <b>data</b>' }];
-    JSON.parse = (text) => parse(text, (key, value) => (key === 'stalled' ? stalled : value));
+    const problems = [{ code: 'member_stalled', severity: 'degraded', text: 'n3 receives no <b>data</b>.' }];
+    const health = { verdict: 'degraded', label: 'Degraded', summary: 'n3 is stalled', down: [], problems };
+    JSON.parse = (text) => parse(text, (key, value) => ({ stalled, health })[key] ?? value);
   });
   await open(page, cluster.nodes[0]);
 
-  await expect(verdict(page)).toHaveText('Degraded: n3 is stalled; tolerates no failures');
+  await expect(verdict(page)).toHaveText('Degraded: n3 is stalled');
   await expect(memberRow(page, 'n3')).toContainText('Stalled');
-  await expect(page.getByText('It receives no <b>data</b>.')).toBeVisible();
+  await expect(page.locator('.notice')).toHaveText('member_stalledn3 receives no <b>data</b>.');
   await expectAccessible(page);
 });
 

@@ -133,6 +133,14 @@ groups:
           summary: "{{ $labels.instance }} cannot write its WAL because the disk is full."
           runbook_url: docs/troubleshooting/troubleshooting.md#disk-space-is-running-out
 
+      - alert: QuoratePutsStalled
+        expr: quorate_puts_stalled == 1
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} holds back puts, because a checkpoint is not finishing."
+          runbook_url: docs/troubleshooting/troubleshooting.md#requests-fail
+
       - alert: QuorateSlowRequests
         expr: |
           histogram_quantile(0.99, sum by (job, instance, le) (

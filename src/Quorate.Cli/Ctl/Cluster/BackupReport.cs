@@ -43,36 +43,6 @@ internal static class BackupReport
         call.Print(columns, rows);
     }
 
-    /// <summary>Reports members whose keys differ, because the leader's key decides who can read a backup.</summary>
-    public static IEnumerable<string> FindDifferentKeys(IEnumerable<NodeReport> nodes)
-    {
-        string[] keys =
-        [
-            .. from node in nodes
-               where node.Status?.Backup is not null
-               orderby node.Name
-               group node.Name by node.Status!.Backup!.KeyId ?? "no key" into key
-               select $"{key.Key} on {string.Join(", ", key)}",
-        ];
-        if (keys.Length > 1)
-        {
-            yield return $"The members have different backup keys: {string.Join("; ", keys)}. "
-                + "Give them all the same --backup-key-file.";
-        }
-    }
-
-    /// <summary>Reports members that would stop the continuous backup to S3 by becoming the leader.</summary>
-    public static IEnumerable<string> FindMissingChanges(IEnumerable<NodeReport> nodes)
-    {
-        var shared = nodes.Where(static node => BackupUrl.IsUrl(node.Status?.Backup?.Destination)).ToList();
-        string[] without = [.. from node in shared where node.Status!.Backup!.Changes is null select node.Name];
-        if (without.Length > 0 && without.Length < shared.Count)
-        {
-            yield return $"No changes are backed up while {string.Join(" or ", without.Order())} leads. "
-                + "Give all members the same --backup-changes-interval.";
-        }
-    }
-
     /// <summary>Formats the backup state as <c>name=value</c> fields, to append to a node's status line.</summary>
     public static string Fields(BackupStatus? backup) => backup is null
         ? ""

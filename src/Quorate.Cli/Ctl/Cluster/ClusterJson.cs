@@ -3,6 +3,7 @@ using System.Text.Json;
 using Quorate.Cli.Ctl.Printing;
 using Quorate.Client;
 using Quorate.Client.Admin;
+using Quorate.Server;
 
 namespace Quorate.Cli.Ctl.Cluster;
 

@@ -1,6 +1,7 @@
 using Quorate.Cli.Errors;
 using Quorate.Client;
 using Quorate.Client.Admin;
+using Quorate.Server;
 
 namespace Quorate.Cli.Ctl.Cluster;
 

@@ -1,6 +1,7 @@
 using System.Globalization;
 using Quorate.Cli.Terminal;
 using Quorate.Client.Admin;
+using Quorate.Server;
 
 namespace Quorate.Cli.Ctl.Cluster;
 

@@ -1,7 +1,11 @@
 using System.CommandLine;
+using System.Text.Json;
+using Quorate.Cli.Ctl.Printing;
 using Quorate.Cli.Errors;
 using Quorate.Cli.Platform;
+using Quorate.Cli.Text;
 using Quorate.Client;
+using Quorate.Server;
 
 namespace Quorate.Cli.Ctl.Cluster;
 
@@ -31,15 +35,55 @@ internal static class StatusCommand
             var survey = await SurveyAsync(call, parsed.GetValue(cluster), cancellationToken);
             if (parsed.GetValue(check))
             {
-                var health = new HealthReport(survey, call.Context.Time.GetUtcNow());
-                health.Print(call);
-                return health.ExitCode;
+                return PrintHealth(call, survey);
             }
 
             new StatusPrinter(call, survey).Print();
             return survey.ExitCode;
         });
         return command;
+    }
+
+    private static int PrintHealth(ClientCall call, ClusterSurvey survey)
+    {
+        var listErrors = survey.ListFaults.Select(static fault => fault.Message);
+        var verdict = new HealthVerdict(survey.Nodes, survey.Quorums, listErrors, call.Context.Time.GetUtcNow());
+        string[] texts = [.. verdict.Problems.Select(static problem => $"{problem}")];
+        call.Context.Out.WriteLine(call.WantsJson
+            ? EtcdJson.Object(json =>
+            {
+                json.WriteString("health", verdict.Word);
+                EtcdJson.WriteTexts(json, "problems", texts);
+                WriteDetails(json, verdict.Problems);
+            })
+            : string.Join(call.Context.Out.NewLine, texts.Select(TerminalText.Escape).Prepend(verdict.Word)));
+        return verdict.Severity switch
+        {
+            Severity.Unwritable => ExitCodes.NoQuorum,
+            Severity.Degraded => ExitCodes.Error,
+            _ => ExitCodes.Ok,
+        };
+    }
+
+    private static void WriteDetails(Utf8JsonWriter json, IReadOnlyList<ClusterProblem> problems)
+    {
+        if (problems is [])
+        {
+            return;
+        }
+
+        json.WriteStartArray("details");
+        foreach (var problem in problems)
+        {
+            json.WriteStartObject();
+            json.WriteString("code", problem.Kind.Code);
+            json.WriteString("severity", HealthVerdict.WordOf(problem.Kind.Severity));
+            json.WriteString("member", problem.Member);
+            json.WriteString("text", problem.Text);
+            json.WriteEndObject();
+        }
+
+        json.WriteEndArray();
     }
 
     private static async Task<ClusterSurvey> SurveyAsync(

@@ -5,6 +5,7 @@ using Quorate.Cli.Text;
 using Quorate.Client;
 using Quorate.Client.Admin;
 using Quorate.Node;
+using Quorate.Server;
 
 namespace Quorate.Cli.Ctl.Cluster;
 
@@ -99,7 +100,7 @@ internal sealed class StatusPrinter(ClientCall call, ClusterSurvey survey)
         {
             var style = quorum is { HasQuorum: true, IsDegraded: false } ? LineStyle.Good : LineStyle.Bad;
             output.WriteLine();
-            output.WriteLine(new ScreenLine(quorum.Verdict, style).Painted(call.Context.HasColor));
+            output.WriteLine(new ScreenLine(TerminalText.Escape(quorum.Verdict), style).Painted(call.Context.HasColor));
         }
     }
 
@@ -119,7 +120,7 @@ internal sealed class StatusPrinter(ClientCall call, ClusterSurvey survey)
                 + (stalled is "" ? "" : $" stalled={Word(stalled)}"));
             if (quorum is not { HasQuorum: true, IsDegraded: false })
             {
-                Notes.WriteLine(quorum.Verdict);
+                Notes.WriteLine(TerminalText.Escape(quorum.Verdict));
             }
         }
     }

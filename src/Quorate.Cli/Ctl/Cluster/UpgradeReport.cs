@@ -1,5 +1,6 @@
 using Quorate.Cli.Terminal;
 using Quorate.Client.Admin;
+using Quorate.Server;
 
 namespace Quorate.Cli.Ctl.Cluster;
 

@@ -12,7 +12,7 @@ internal sealed class TraceFeed
     private const int TimelineMax = 200;
     private readonly Lock _gate = new();
     private readonly Queue<TraceLine> _recent = [];
-    private readonly Queue<TraceLine> _timeline = [];
+    private readonly List<TraceLine> _timeline = [];
     private readonly SortedDictionary<string, TraceLine> _processes = new(StringComparer.Ordinal);
     private readonly SortedDictionary<string, TraceLine> _states = new(StringComparer.Ordinal);
     private long _count;
@@ -36,10 +36,15 @@ internal sealed class TraceFeed
             }
             else if (line.Event is not null)
             {
-                Append(_timeline, line, TimelineMax);
+                AddToTimeline(line);
             }
 
-            Append(_recent, line, RecentMax);
+            _recent.Enqueue(line);
+            if (_recent.Count > RecentMax)
+            {
+                _recent.Dequeue();
+            }
+
             _count++;
         }
     }
@@ -62,12 +67,22 @@ internal sealed class TraceFeed
         }
     }
 
-    private static void Append(Queue<TraceLine> queue, TraceLine line, int max)
+    // A lease renewal is a commit, so an idle cluster may report one every second. Of the commits in a row, only the
+    // first and the latest are kept, or they would push out the elections.
+    private void AddToTimeline(TraceLine line)
     {
-        queue.Enqueue(line);
-        if (queue.Count > max)
+        if (IsCommit(line) && _timeline is [.., var older, var newer] && IsCommit(older) && IsCommit(newer))
         {
-            queue.Dequeue();
+            _timeline[^1] = line;
+            return;
         }
+
+        _timeline.Add(line);
+        if (_timeline.Count > TimelineMax)
+        {
+            _timeline.RemoveAt(0);
+        }
+
+        static bool IsCommit(TraceLine one) => one.Event?.Kind == RaftNarrator.Commit;
     }
 }

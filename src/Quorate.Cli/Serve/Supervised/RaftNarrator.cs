@@ -7,6 +7,8 @@ namespace Quorate.Cli.Serve.Supervised;
 /// <param name="name">The node's name.</param>
 internal sealed class RaftNarrator(string name)
 {
+    public const string Commit = "commit";
+
     private const string Election = "election";
     private const string Log = "log";
 
@@ -53,7 +55,7 @@ internal sealed class RaftNarrator(string name)
         var first = _unexplained!.Value;
         _unexplained = commit.Next;
         return new(
-            "commit", $"{name} commits {CoreText.OfEntries(first, commit)}.",
+            Commit, $"{name} commits {CoreText.OfEntries(first, commit)}.",
             first == _firstOfTerm
                 ? "A new leader starts with an empty entry. Committing it also commits all earlier entries in its log."
                 : $"A majority ({Majority(config)}) has stored {(first == commit ? "it" : "them")} on disk in the "

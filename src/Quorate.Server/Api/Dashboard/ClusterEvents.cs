@@ -7,7 +7,7 @@ namespace Quorate.Server.Api.Dashboard;
 
 /// <summary>
 /// Sends the <c>cluster</c> event once a second. It contains the data of <c>/members</c>, <c>/alarms</c> and each
-/// member's <c>/status</c>, which any user may read, and whether this user may change the cluster.
+/// member's <c>/status</c>, which any user may read, the health verdict, and whether this user may change the cluster.
 /// </summary>
 internal sealed class ClusterEvents(
     ServiceLayer services, WebAccess access, TimeSpan tick, StatusEndpoint own, OtherMembers others, TimeProvider time)
@@ -44,12 +44,14 @@ internal sealed class ClusterEvents(
         Utf8JsonWriter json, Caller caller, Failure? adminDenial, Dictionary<NodeId, MemberReport?> reports)
     {
         var status = services.Cluster.Status;
+        var self = own.Describe(status);
+        MemberJson[] members = [.. status.Members.Select(member => MemberJson.Of(status, member, tick))];
+        var responses = reports.ToDictionary(report => $"{report.Key.Value:x16}", report => new ReportJson(
+            !status.Away.Any(away => away.Id == report.Key), report.Value?.Error, report.Value?.Status));
         var body = new ClusterBody(
-            services.Authorizer.Table.IsEnabled ? caller.User : null, adminDenial?.Message, own.Describe(status),
-            status.Members.Select(member => MemberJson.Of(status, member, tick)),
-            reports.ToDictionary(report => $"{report.Key.Value:x16}", report => new ReportJson(
-                !status.Away.Any(away => away.Id == report.Key), report.Value?.Error, report.Value?.Status)),
-            AlarmsEndpoint.Describe(status, status.Alarms));
+            services.Authorizer.Table.IsEnabled ? caller.User : null, adminDenial?.Message, self, members, responses,
+            AlarmsEndpoint.Describe(status, status.Alarms),
+            DashboardHealth.Of(self, members, responses, time.GetUtcNow()));
         JsonSerializer.Serialize(json, body, AdminJson.Default.ClusterBody);
     }
 }

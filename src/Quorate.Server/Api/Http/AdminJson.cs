@@ -14,6 +14,7 @@ namespace Quorate.Server.Api.Http;
 [JsonSerializable(typeof(HealthBody))]
 [JsonSerializable(typeof(VersionBody))]
 [JsonSerializable(typeof(ClusterBody))]
+[JsonSerializable(typeof(NodeStatus))]
 internal sealed partial class AdminJson : JsonSerializerContext;
 
 internal sealed record MembersBody(IEnumerable<MemberJson> Members, bool Changing, ulong ConfigIndex);
@@ -32,7 +33,18 @@ internal sealed record VersionBody(string Etcdserver, string Etcdcluster, string
 /// <summary>The dashboard's <c>cluster</c> event. The reports of the other members are keyed by member id.</summary>
 internal sealed record ClusterBody(
     string? User, string? AdminDenial, StatusJson Self, IEnumerable<MemberJson> Members,
-    Dictionary<string, ReportJson> Reports, IEnumerable<AlarmInfo> Alarms);
+    Dictionary<string, ReportJson> Reports, IEnumerable<AlarmInfo> Alarms, VerdictJson Health);
+
+/// <summary>The health verdict, worded for the dashboard. Its headline is "label: summary".</summary>
+/// <param name="Verdict">The word that <c>quorate status --check</c> prints.</param>
+/// <param name="Label">The state, in a word or two.</param>
+/// <param name="Summary">The main cause, or how many failures the cluster tolerates.</param>
+/// <param name="Down">The names of the members that take no part in Raft.</param>
+/// <param name="Problems">All problems, and then this member's notices.</param>
+internal sealed record VerdictJson(
+    string Verdict, string Label, string Summary, IEnumerable<string> Down, IEnumerable<ProblemJson> Problems);
+
+internal sealed record ProblemJson(string Code, string Severity, string? Member, string Text);
 
 internal sealed record ReportJson(
     bool Linked, string? Error,

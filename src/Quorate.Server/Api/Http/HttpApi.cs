@@ -248,7 +248,11 @@ internal sealed class HttpApi
         _ => ApiError.Invalid("the request body is truncated or malformed"),
     };
 
-    private static ApiError NoSuchPath(ReadOnlySpan<char> path) => ApiError.NotFound($"unknown path {path}");
+    // The root is what a new user tries first.
+    private ApiError NoSuchPath(ReadOnlySpan<char> path) => ApiError.NotFound(path is "/"
+        ? "unknown path /; try GET /status, PUT /key/KEY, GET /key/KEY or GET /range?prefix=PREFIX"
+            + (_web.HasDashboard ? ", or open /ui/ in a browser" : "")
+        : $"unknown path {path}");
 
     private static ApiError WrongMethod(Route route, string method) =>
         ApiError.WrongMethod(

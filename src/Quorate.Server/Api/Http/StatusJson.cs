@@ -116,11 +116,30 @@ internal sealed class StatusJson
     public LevelJson? FeatureLevel => _figures?.Upgrade is not { } upgrade || _status.Members.Count == 0 ? null : new(
         upgrade.Level, upgrade.Supported, upgrade.State, upgrade.HeldBy.Select(NameOf).Order(StringComparer.Ordinal));
 
-    public IEnumerable<string> Warnings => new[]
+    public IEnumerable<string> Warnings => Explanations.Select(static warning => warning.Text);
+
+    /// <summary>The <see cref="Warnings"/> with their kinds. They have details that only this member knows.</summary>
+    internal IEnumerable<ClusterProblem> Explanations
     {
-        MemoryWarning(), PutsStalled ? WriteThrottle.StallWarning : null, RoundTripWarning(),
-        BackupStatusJson.WarningOf(_services.Backups), AuditWarning(), WalGap,
-    }.OfType<string>().Concat(_security?.Warnings ?? []);
+        get
+        {
+            (ProblemKind Kind, string? Text)[] all =
+            [
+                (ProblemKind.MemoryLow, MemoryWarning()),
+                (ProblemKind.PutsStalled, PutsStalled ? WriteThrottle.StallWarning : null),
+                (ProblemKind.ElectionTimeoutShort, RoundTripWarning()),
+                (ProblemKind.BackupFailing, BackupStatusJson.WarningOf(_services.Backups)),
+                (ProblemKind.AuditFailing, AuditWarning()),
+                (ProblemKind.WalGap, WalGap),
+                (ProblemKind.Insecure, _security?.Exposure),
+                .. (_security?.Tls.ExpiryWarnings ?? []).Select(static text => (ProblemKind.CertificateExpiring, text)),
+                (ProblemKind.Insecure, _security?.SharedCa),
+            ];
+            return from one in all
+                   where one.Text is not null
+                   select new ClusterProblem(one.Kind, one.Text, _status.Name);
+        }
+    }
 
     private string NameOf(NodeId id) => LeaderInfo.NameOf(_status, id);
 

@@ -16,6 +16,9 @@ internal sealed record KeySearch(string Text, bool InValues = false, bool WithDe
     /// <summary>The most keys that one page visits, including deleted ones.</summary>
     public int VisitsMax { get; init; } = 100_000;
 
+    /// <summary>If it is set, a key must match it instead of containing the text. Values are still searched.</summary>
+    public KeyPattern? Pattern { get; init; }
+
     /// <summary>Reads one page.</summary>
     public KeyPage Read(ReadView view, SpanSet readable, PageQuery query)
     {
@@ -39,10 +42,13 @@ internal sealed record KeySearch(string Text, bool InValues = false, bool WithDe
             if (WithDeleted || !latest.IsDelete)
             {
                 examined++;
-                var isMatch = Matches(latest.Key, ref bytes);
+                bytes += latest.Key.Length;
+                var isMatch = Pattern?.Matches(latest.Key) ?? Contains(latest.Key);
                 if (!isMatch && InValues)
                 {
-                    isMatch = Matches(LastValue(latest, values), ref bytes);
+                    var value = LastValue(latest, values);
+                    bytes += value.Length;
+                    isMatch = Contains(value);
                 }
 
                 if (isMatch)
@@ -68,9 +74,8 @@ internal sealed record KeySearch(string Text, bool InValues = false, bool WithDe
     private static ReadOnlySpan<byte> LastValue(KeptVersion latest, ValueReader values) =>
         (latest.IsDelete ? latest.Before : latest) is { } live ? live.Show(values).Value : [];
 
-    private bool Matches(ReadOnlySpan<byte> bytes, ref long total)
+    private bool Contains(ReadOnlySpan<byte> bytes)
     {
-        total += bytes.Length;
         var chars = ArrayPool<char>.Shared.Rent(bytes.Length);
         var matches = chars.AsSpan(0, Encoding.UTF8.GetChars(bytes, chars))
             .Contains(Text, StringComparison.OrdinalIgnoreCase);

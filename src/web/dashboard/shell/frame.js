@@ -1,11 +1,10 @@
 import { signOut } from '../../lib/api.js';
-import { currentCluster, onCluster } from '../../lib/cluster.js';
+import { currentCluster, onCluster, toneOf } from '../../lib/cluster.js';
 import { badge, button, notice } from '../../lib/components.js';
 import { dev } from '../../lib/dev.js';
 import { confirmDiscard } from '../../lib/dialog.js';
 import { h, patch } from '../../lib/dom.js';
 import { formatTime } from '../../lib/format.js';
-import { assess } from '../../lib/health.js';
 import { icon } from '../../lib/icons.js';
 import { connection, onConnection } from '../../lib/stream.js';
 import { themeButton } from '../../lib/theme.js';
@@ -65,11 +64,11 @@ export function createFrame(signal) {
  * @param {boolean} isLost
  */
 function topBar(cluster, isLost) {
-  const health = cluster && assess(cluster);
+  const health = cluster?.health;
   return [
     h('div', { class: 'topbar-node' },
       isLost ? badge('Disconnected', 'danger', { dot: true })
-        : health && h('a', { href: '#/', class: 'topbar-health' }, badge(health.label, health.tone, { dot: true })),
+        : health && h('a', { href: '#/', class: 'topbar-health' }, badge(health.label, toneOf(health), { dot: true })),
       cluster && h('span', { class: 'truncate muted' },
         h('span', { class: 'wide-only' }, isLost ? 'Was connected to ' : 'Connected to '),
         h('strong', {}, cluster.self.me.id))),

@@ -22,9 +22,6 @@ import { roleTones } from '../roles.js';
 
 const timelineMax = 200;
 
-/** Under load there is a commit every second. Only the last few in a row are kept, so that elections stay visible. */
-const commitsInRowMax = 3;
-
 export class Model {
   /** @type {Map<string, RaftNode>} */
   #nodes = new Map();
@@ -109,8 +106,10 @@ export class Model {
   /** @param {TimelineEntry} entry */
   #addEvent(entry) {
     const entries = [entry, ...this.timeline].sort((a, b) => b.at - a.at).slice(0, timelineMax);
-    this.timeline = entries.filter((_, at) => at < commitsInRowMax
-      || !entries.slice(at - commitsInRowMax, at + 1).every(({ kind }) => kind === 'commit'));
+
+    // Lease renewals are a commit every second. Only the first and the latest in a row stay, so elections stay visible.
+    this.timeline = entries.filter((_, at) =>
+      [at - 1, at, at + 1].some((near) => entries[near]?.kind !== 'commit'));
   }
 }
 

@@ -27,7 +27,10 @@ internal sealed class BrowseEndpoint(ServiceLayer services, TimeProvider time, R
     {
         var query = Parse(text, "prefix", "cursor", "limit", "text", "values", "deleted");
         var page = PageOf(query);
-        var search = new KeySearch(query.SearchText, query.Flag("values"), query.Flag("deleted"));
+        var search = new KeySearch(query.SearchText, query.Flag("values"), query.Flag("deleted"))
+        {
+            Pattern = query.SearchPattern,
+        };
         return SendJsonAsync(http, query, options => _browse.SearchAsync(page, search, options), BrowseJson.Write);
     }
 

@@ -1,5 +1,6 @@
 using System.Buffers.Text;
 using System.Globalization;
+using System.Text;
 using Quorate.Server.Api.Http;
 using Quorate.Server.Services;
 
@@ -27,6 +28,23 @@ internal sealed class BrowseQuery(Parameters parameters)
     public string SearchText => parameters.Text("text") is { Length: > 0 and <= SearchCharsMax } text
         ? text
         : Reject<string>($"text must have 1 to {SearchCharsMax} characters") ?? "";
+
+    /// <summary>
+    /// The search text as a pattern, if it has a star. Text that is no valid pattern can still be found in values.
+    /// </summary>
+    public KeyPattern? SearchPattern
+    {
+        get
+        {
+            if (!SearchText.Contains('*', StringComparison.Ordinal))
+            {
+                return null;
+            }
+
+            var isValid = KeyPattern.TryParse(Encoding.UTF8.GetBytes(SearchText), out var pattern, out var error);
+            return isValid || Flag("values") ? pattern : Reject<KeyPattern>(error!);
+        }
+    }
 
     /// <summary>The key, which is required.</summary>
     public byte[] Key => Has("key") ? Bytes("key") : Reject<byte[]>("key is required") ?? [];

@@ -20,6 +20,7 @@ const typingMs = 250;
 export function createSearch(onActive, signal) {
   const input = h('input', {
     type: 'search', placeholder: 'Search keys', 'aria-label': 'Search keys', maxlength: 256, spellcheck: 'false',
+    title: 'Text in a key, or a pattern for whole keys, such as services/*/health',
     autocapitalize: 'none', oninput: () => restart(typingMs),
   });
   const inValues = h('input', { type: 'checkbox', onchange: () => restart(0) });

@@ -2,7 +2,7 @@ import { onCluster } from '../../../lib/cluster.js';
 import { button, card, emptyState, notice, pageHeader, table } from '../../../lib/components.js';
 import { h, loadStyles, patch } from '../../../lib/dom.js';
 import { messageOf, plural } from '../../../lib/format.js';
-import { isVoter, quorumOf } from '../../../lib/health.js';
+import { isVoter, quorumOf } from '../../../lib/quorum.js';
 import { nameCell, orDash, roleBadge } from '../../../lib/member-cells.js';
 import { addMember, promoteMember, removeMember, transferLeadership } from './changes.js';
 import { distances, peerOf } from './distances.js';

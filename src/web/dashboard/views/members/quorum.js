@@ -1,7 +1,7 @@
 import { badge, notice } from '../../../lib/components.js';
 import { h } from '../../../lib/dom.js';
 import { plural } from '../../../lib/format.js';
-import { isVoter, quorumOf } from '../../../lib/health.js';
+import { isVoter, quorumOf } from '../../../lib/quorum.js';
 import { icon } from '../../../lib/icons.js';
 import { roleTones } from '../../../lib/roles.js';
 

@@ -1,5 +1,4 @@
-import { notice, sentence, stat } from '../../../lib/components.js';
-import { h } from '../../../lib/dom.js';
+import { stat } from '../../../lib/components.js';
 import { formatBytes, formatDuration, formatNumber } from '../../../lib/format.js';
 
 /** @typedef {import('../../../lib/cluster.js').Cluster} Cluster */
@@ -30,18 +29,4 @@ export function changesFigure({ members }) {
     .sort((a, b) => a.ageSeconds - b.ageSeconds);
   return newest !== undefined && stat('A restore would lose', formatDuration(newest.ageSeconds),
     `changes after revision ${formatNumber(newest.revision)}`);
-}
-
-/**
- * The backup problems of the other members. This node's own are among its warnings.
- * @param {Cluster} cluster
- */
-export function backupNotices({ members }) {
-  return members.filter(({ isSelf }) => !isSelf).map(({ label, status }) => {
-    const backup = status?.backup;
-    return backup?.error
-      ? notice('warn', `Scheduled backups are failing on ${label}`, h('p', {}, sentence(backup.error)))
-      : backup?.overdue && notice('warn', `Scheduled backups are overdue on ${label}`,
-        h('p', {}, `There is no recent backup in ${backup.destination}.`));
-  });
 }

@@ -1,15 +1,15 @@
-import { onCluster } from '../../../lib/cluster.js';
+import { onCluster, toneOf } from '../../../lib/cluster.js';
 import { card, sentence, stat, table, toneIcons } from '../../../lib/components.js';
 import { h, loadStyles, patch } from '../../../lib/dom.js';
 import { formatBytes, formatDuration, formatNumber } from '../../../lib/format.js';
-import { assess, quorumOf } from '../../../lib/health.js';
 import { icon } from '../../../lib/icons.js';
 import { nameCell, orDash, roleBadge } from '../../../lib/member-cells.js';
+import { quorumOf } from '../../../lib/quorum.js';
 import { connection, onConnection } from '../../../lib/stream.js';
-import { alarmNotices } from './alarms.js';
-import { backupFigure, backupNotices, changesFigure } from './backups.js';
+import { backupFigure, changesFigure } from './backups.js';
 import { mountCharts } from './charts.js';
 import { logLegend, logStrips } from './log-strip.js';
+import { problemNotices } from './problems.js';
 
 await loadStyles(import.meta.resolve('./overview.css'));
 
@@ -24,7 +24,7 @@ export function mount({ root, signal }) {
   let latest;
   const render = () => patch(summary,
     verdict(latest),
-    h('div', { class: 'stack' }, alarmNotices(latest), backupNotices(latest)),
+    h('div', { class: 'stack' }, problemNotices(latest)),
     h('div', { class: 'stats' }, figures(latest), backupFigure(latest), changesFigure(latest)),
     latest.members.length > 0 && members(latest));
   onCluster((cluster) => {
@@ -37,8 +37,9 @@ export function mount({ root, signal }) {
 
 /** @param {Cluster} cluster */
 function verdict(cluster) {
-  const { tone, label, summary } = assess(cluster);
-  const { leader, self } = cluster;
+  const { health, leader, self } = cluster;
+  const { label, summary } = health;
+  const tone = toneOf(health);
   const isLost = connection().state === 'lost';
   const detail = isLost ? `The last known state was "${label}: ${summary}".`
     : self.trouble ? sentence(self.trouble)

@@ -1,35 +1,29 @@
 import { clusterCommand } from '../../../lib/commands.js';
 import { notice, sentence } from '../../../lib/components.js';
 import { h } from '../../../lib/dom.js';
-import { formatBytes, plural } from '../../../lib/format.js';
+import { formatBytes } from '../../../lib/format.js';
 
 /** @typedef {import('../../../lib/cluster.js').Cluster} Cluster */
 
+// The notices of the alarms replace these problems, because they have commands to copy.
+const alarmCodes = ['no_space', 'corrupt'];
+
 /**
- * The cluster's alarms and this node's warnings, each with its cause and what to do.
+ * The cluster's alarms and other problems, each with its cause and what to do.
  * @param {Cluster} cluster
  */
-export function alarmNotices(cluster) {
-  const { alarms, members, self } = cluster;
+export function problemNotices(cluster) {
+  const { alarms, health, self } = cluster;
   const noSpace = alarms.find(({ alarm }) => alarm === 'NOSPACE');
+
+  // The verdict above already says why this node is not serving.
+  const problems = health.problems.filter(({ code, text }) =>
+    text !== self.trouble && !(alarms.length > 0 && alarmCodes.includes(code)));
   return [
     noSpace && noSpaceNotice(cluster, noSpace.memberId),
     alarms.filter(({ alarm }) => alarm === 'CORRUPT').map((alarm) => corruptNotice(cluster, alarm.memberId)),
-    members.map(({ label, stall, status }) => [
-      stall && !status?.noSpace && !status?.diskStalled
-        && notice('warn', `${label} is stalled`, h('p', {}, `It ${stall.description}.`)),
-      status?.noSpace && notice('warn', `The disk of ${label} is full`,
-        h('p', {}, 'Free up space in its data directory. The member then catches up by itself.')),
-      status?.diskStalled && notice('warn', `The disk of ${label} is stalled`,
-        h('p', {}, 'Check that disk. Until it responds, the member sends its clients to the others.')),
-      status?.damaged && notice('warn', `${label} has found ${plural(status.damaged.files, 'damaged file')}`,
-        h('p', {}, `Check its disk. The latest was ${status.damaged.latest}.`)),
-      status?.walGap && notice('warn', `${label} may have lost writes`, h('p', {}, status.walGap)),
-    ]),
-    self.filesMissing && notice('danger', `The files of ${self.me.id} are gone`,
-      h('p', {}, sentence(self.trouble ?? ''))),
-    self.warnings.filter((warning) => warning !== self.walGap)
-      .map((warning) => notice('warn', `Warning from ${self.me.id}`, h('p', {}, sentence(warning)))),
+    problems.map(({ code, severity, member, text }) => notice(severity === 'unwritable' ? 'danger' : 'warn',
+      [h('code', {}, code), member && ` on ${member}`], h('p', {}, sentence(text)))),
   ];
 }
 

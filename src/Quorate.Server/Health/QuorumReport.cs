@@ -1,9 +1,8 @@
-using Quorate.Cli.Text;
 using Quorate.Client.Admin;
 using Quorate.Node;
 using Quorate.Raft;
 
-namespace Quorate.Cli.Ctl.Cluster;
+namespace Quorate.Server;
 
 /// <summary>Whether a cluster has a quorum, and which members are down or stalled.</summary>
 internal sealed class QuorumReport
@@ -64,7 +63,7 @@ internal sealed class QuorumReport
     /// <summary>The machine-readable state.</summary>
     public string State => HasQuorum ? "ok" : _isStalled ? "stalled" : Up >= Needed ? "no-leader" : "lost";
 
-    /// <summary>A one-line summary for the user.</summary>
+    /// <summary>A summary for the user. It contains the names of members, which may need escaping.</summary>
     public string Verdict
     {
         get
@@ -72,12 +71,13 @@ internal sealed class QuorumReport
             var title = !HasQuorum ? (_isStalled ? "Quorum stalled" : Up >= Needed ? "No leader" : "Quorum lost")
                 : Up == Needed && Up < Voters && !_isLeaderUnreachable ? "Quorum at risk"
                 : "Quorum OK";
-            var count = $"{Up} of {Plural.Of(Voters, "voter")} {(Up == 1 ? "is" : "are")} up ({Needed} needed)";
+            var voters = Voters == 1 ? "1 voter" : $"{Voters} voters";
+            var count = $"{Up} of {voters} {(Up == 1 ? "is" : "are")} up ({Needed} needed)";
             var leader = HasQuorum ? $"; the leader is {Leader}" : "";
             var down = Down.Count == 0 ? ""
                 : $"; {(_isLeaderUnreachable ? "down or not reachable from here" : "down")}: {string.Join(", ", Down)}";
             var stalled = string.Concat(Stalled.Select(one => $" {one.Name} {one.Description}."));
-            return TerminalText.Escape($"{title}: {count}{leader}{down}.{stalled}");
+            return $"{title}: {count}{leader}{down}.{stalled}";
         }
     }
 

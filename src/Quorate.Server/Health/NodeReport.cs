@@ -1,7 +1,7 @@
 using Quorate.Client;
 using Quorate.Client.Admin;
 
-namespace Quorate.Cli.Ctl.Cluster;
+namespace Quorate.Server;
 
 /// <summary>One node's response to a status request, or the error if the request failed.</summary>
 /// <param name="Endpoint">The node's client address; empty if the member has no usable client URL.</param>
@@ -25,7 +25,7 @@ internal sealed record NodeReport(string Endpoint, NodeStatus? Status, QuorateEx
     public bool IsLeaderIndirectly { get; init; }
 
     /// <summary>The member's name or ID; empty if the member is unknown.</summary>
-    public string Name => Member?.NameOrId ?? "";
+    public string Name => (Member is { Name: "" } ? Member.Id : Member?.Name) ?? "";
 
     /// <summary>Whether the member was added but has not started, so that no response is expected.</summary>
     public bool IsUnstarted => Status is null && Member?.State == "announced";
