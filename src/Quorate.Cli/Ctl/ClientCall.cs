@@ -4,6 +4,7 @@ using Quorate.Cli.Ctl.Cluster;
 using Quorate.Cli.Ctl.Printing;
 using Quorate.Cli.Errors;
 using Quorate.Cli.Network;
+using Quorate.Cli.Parsing;
 using Quorate.Cli.Platform;
 using Quorate.Cli.Terminal;
 using Quorate.Cli.Text;
@@ -36,6 +37,9 @@ internal sealed class ClientCall : IAsyncDisposable
 
     /// <summary>Whether keys and values are printed in hexadecimal.</summary>
     public bool IsHex { get; init; }
+
+    /// <summary>How the shell that runs the command writes keys; null on the command line.</summary>
+    public ByteNotation? ShellNotation { get; init; }
 
     /// <summary>Whether the output format is JSON.</summary>
     public bool WantsJson => Form == OutputFormat.Json;

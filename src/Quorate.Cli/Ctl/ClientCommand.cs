@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.CommandLine.Invocation;
 using Quorate.Cli.Errors;
 using Quorate.Cli.Network;
+using Quorate.Cli.Parsing;
 using Quorate.Cli.Platform;
 using Quorate.Client;
 
@@ -26,7 +27,7 @@ internal sealed class ClientCommand(
         try
         {
             var nodes = await ExpectedCluster.CheckAsync(options.Read(parseResult), context, cancellationToken);
-            return await RunAsync(parseResult, nodes, cancellationToken);
+            return await RunAsync(parseResult, nodes, shellNotation: null, cancellationToken);
         }
         catch (QuorateException e)
         {
@@ -46,9 +47,10 @@ internal sealed class ClientCommand(
     }
 
     /// <summary>Runs the command with the given connection options. Exceptions propagate to the caller.</summary>
-    public async Task<int> RunAsync(ParseResult parsed, ConnectionOptions nodes, CancellationToken cancellationToken)
+    public async Task<int> RunAsync(
+        ParseResult parsed, ConnectionOptions nodes, ByteNotation? shellNotation, CancellationToken cancellationToken)
     {
-        await using var call = options.Begin(parsed, nodes, context);
+        await using var call = options.Begin(parsed, nodes, context, shellNotation);
         return await body(parsed, call, cancellationToken);
     }
 }

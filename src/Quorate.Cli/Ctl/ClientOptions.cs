@@ -193,11 +193,17 @@ internal sealed class ClientOptions
     };
 
     /// <summary>Creates the <see cref="ClientCall"/> for a command.</summary>
-    public ClientCall Begin(ParseResult parsed, ConnectionOptions at, CliContext around) => new(at, around)
-    {
-        Form = FormOf(parsed.CommandResult),
-        IsHex = parsed.CommandResult.Command.Options.Contains(_hex) && parsed.GetValue(_hex),
-    };
+    public ClientCall Begin(ParseResult parsed, ConnectionOptions at, CliContext around, ByteNotation? shellNotation) =>
+        new(at, around)
+        {
+            Form = FormOf(parsed.CommandResult),
+            IsHex = parsed.CommandResult.Command.Options.Contains(_hex) && parsed.GetValue(_hex),
+            ShellNotation = shellNotation,
+        };
+
+    /// <summary>Whether an option selects an output format.</summary>
+    public bool SelectsFormat(ParseResult parsed) =>
+        parsed.GetValue(_writeOut) is not null || parsed.GetValue(_json) || parsed.GetValue(_hex);
 
     /// <summary>Reads the connection settings, and prompts for a missing password if that is allowed.</summary>
     /// <exception cref="CommandException">A setting is invalid.</exception>

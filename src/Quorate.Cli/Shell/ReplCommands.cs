@@ -1,3 +1,4 @@
+using System.CommandLine;
 using Quorate.Cli.Ctl.Cluster;
 using Quorate.Cli.Errors;
 using Quorate.Cli.Shell.Commands;
@@ -15,9 +16,9 @@ internal sealed class ReplCommands
         Groups =
         [
             [
-                new KvGetCommand(keys), new KvPutCommand(keys), new KvRemoveCommand(keys), new RangeCommand(keys),
-                new KeysCommand(), SharedKeyCommand.List(session), new IncrCommand(keys), new KvSaveCommand(keys),
-                new KvLoadCommand(),
+                new KvGetCommand(keys, context), new KvPutCommand(keys, context), new KvRemoveCommand(keys, context),
+                new RangeCommand(keys), new KeysCommand(), SharedKeyCommand.List(session), new IncrCommand(keys),
+                new KvSaveCommand(keys), new KvLoadCommand(),
             ],
             [
                 new BeginCommand(), new CheckCommand(), new CommitCommand(), new RollbackCommand(), new RetryCommand(),
@@ -42,6 +43,9 @@ internal sealed class ReplCommands
 
     /// <summary>The names and aliases of all commands.</summary>
     public IEnumerable<string> Names => Groups.SelectMany(group => group).SelectMany(command => command.Names);
+
+    /// <summary>The arguments and options of all commands.</summary>
+    public IEnumerable<Command> Syntaxes => Groups.SelectMany(group => group).Select(command => command.Syntax);
 
     /// <summary>The command of this name; null if there is none.</summary>
     public ReplCommand? TryFind(string name) => Groups.SelectMany(group => group)

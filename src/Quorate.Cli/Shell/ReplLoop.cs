@@ -31,7 +31,7 @@ internal sealed class ReplLoop(ReplSession session, ReplCommands commands)
 
     /// <summary>Parses the words of one command.</summary>
     /// <exception cref="CommandException">The syntax is invalid.</exception>
-    public static ParseResult Parse(ReplCommand command, IReadOnlyList<ReplWord> words)
+    public static ParseResult Parse(ReplCommand command, IReadOnlyList<ReplWord> words, ReplCommands? all = null)
     {
         // The first word is the command's name; the rest are its arguments.
         string[] args = [.. command.ArgumentsOf([.. words.Skip(1)])];
@@ -47,7 +47,7 @@ internal sealed class ReplLoop(ReplSession session, ReplCommands commands)
             ? [command.Syntax.Name, .. args]
             : args;
         var parsed = command.Syntax.Parse(typed, CommandParser.Configuration);
-        var (at, faults) = UsageErrors.Of(parsed, args);
+        var (at, faults) = UsageErrors.Of(parsed, args, all?.Syntaxes);
         return faults.Count == 0
             ? parsed
             : throw new CommandException($"{string.Join("; ", faults)}; usage: {ReplPrinter.UsageOf(at.Command)}");
@@ -131,7 +131,7 @@ internal sealed class ReplLoop(ReplSession session, ReplCommands commands)
             {
                 var command = commands.Find(words[0].Text);
                 var wantsHelp = words.Skip(1).Any(word => word.Typed is "--help" or "-h");
-                calls.Add(new Call(command, words, wantsHelp ? null : Parse(command, words)));
+                calls.Add(new Call(command, words, wantsHelp ? null : Parse(command, words, commands)));
             }
             catch (CommandException e) when (calls.Count > 0)
             {

@@ -23,7 +23,7 @@ internal sealed class ReplRun(ReplSettings settings, CliContext context)
     public async Task<int> RunAsync(ConnectionOptions node, ReplGreeting greeting, CancellationToken cancellationToken)
     {
         var confirmed = await ExpectedCluster.CheckAsync(node, context, cancellationToken);
-        await using var call = new ClientCall(confirmed, context);
+        await using var call = new ClientCall(confirmed, context) { ShellNotation = settings.Notation };
         var notices = new ReplNotices(context, WriteAbove) { IsQuiet = settings.IsQuiet };
         await using var session = new ReplSession(call, settings, notices);
         var commands = new ReplCommands(session);

@@ -1,4 +1,5 @@
 using Quorate.Cli.Ctl;
+using Quorate.Cli.Ctl.Keys;
 using Quorate.Cli.Parsing;
 using Quorate.Cli.Terminal;
 using Quorate.Client;
@@ -14,26 +15,27 @@ internal sealed class ReplWatches(ClientCall call, ByteNotation notation, ReplNo
     private int _last;
 
     /// <summary>The active watches.</summary>
-    public IReadOnlyList<(int Number, KeyRange Keys)> Running =>
+    public IReadOnlyList<(int Number, string Keys)> Running =>
         [.. _all.Where(watch => !watch.Printing.IsCompleted).Select(watch => (watch.Number, watch.Keys))];
 
     /// <summary>Starts a watch. Once it is established, returns its number and its start revision.</summary>
     public async Task<(int Number, long Revision)> StartAsync(
-        KeyRange keys, long revision, bool isOnce, CancellationToken cancellationToken)
+        WatchOrder order, string keys, bool isOnce, CancellationToken cancellationToken)
     {
         var watch = new Watch(_last + 1, keys, isOnce);
-        var options = new WatchOptions { StartRevision = revision, TellCreated = true, TellProgress = true };
+        var options = order.Options with { TellCreated = !order.WantsInitial, TellProgress = true };
         var stop = watch.Stop.Token;
-        var responses = call.StreamAsync(client => client.Watch.WatchAsync(keys, options, stop), stop)
+        var responses = (order with { Options = options })
+            .RunAsync(call, warning => notices.Warn(() => $"watch {watch.Number}: {warning}"), stop)
             .GetAsyncEnumerator(stop);
         await using (cancellationToken.Register(watch.Stop.Cancel))
         {
             await responses.MoveNextAsync();
         }
 
-        var first = revision > 0 ? revision : responses.Current.Header.Revision + 1;
-        watch.Reached = first - 1;
-        watch.Printing = PrintAsync(watch, responses);
+        var first = options.StartRevision > 0 ? options.StartRevision : responses.Current.Revision + 1;
+        watch.Reached = order.WantsInitial ? 0 : first - 1;
+        watch.Printing = PrintAsync(watch, responses, printsCurrent: order.WantsInitial);
         _all.RemoveAll(other => other.Printing.IsCompleted);
         _all.Add(watch);
         return (++_last, first);
@@ -81,21 +83,26 @@ internal sealed class ReplWatches(ClientCall call, ByteNotation notation, ReplNo
         }
     }
 
-    private async Task PrintAsync(Watch watch, IAsyncEnumerator<WatchAnswer> responses)
+    private async Task PrintAsync(Watch watch, IAsyncEnumerator<WatchUpdate> responses, bool printsCurrent)
     {
         try
         {
-            while (await responses.MoveNextAsync())
+            var hasUpdate = printsCurrent || await responses.MoveNextAsync();
+            for (; hasUpdate; hasUpdate = await responses.MoveNextAsync())
             {
-                var (header, changes) = responses.Current;
-                var shown = watch.IsOnce ? changes.Take(1) : changes;
+                var (kind, _, revision, changes) = responses.Current;
+                var isLast = watch.IsOnce && kind == WatchUpdateKind.Changes && changes.Count > 0;
+                var shown = isLast ? changes.Take(1) : changes;
                 await notices.PrintAsync(shown.Select(change => LineOf(watch, change)), watch.Stop.Token);
-                if (watch.IsOnce && changes.Count > 0)
+                if (isLast)
                 {
                     return;
                 }
 
-                watch.Reached = changes.Count > 0 ? changes[^1].Revision : header.Revision;
+                if (kind is WatchUpdateKind.Changes or WatchUpdateKind.Synced)
+                {
+                    watch.Reached = changes.Count > 0 ? changes[^1].Revision : revision;
+                }
             }
         }
         catch (OperationCanceledException) when (watch.Stop.IsCancellationRequested)
@@ -115,12 +122,13 @@ internal sealed class ReplWatches(ClientCall call, ByteNotation notation, ReplNo
     private ScreenLine LineOf(Watch watch, WatchEvent change)
     {
         var (when, key) = ($"[watch {watch.Number}] r{change.Revision}", notation.WordOf(change.Key));
+        var previous = change.Previous is { } before ? $" (was {notation.WordOf(before.Value)})" : "";
         return change.Kind == WatchEventKind.Put
-            ? new ScreenLine($"{when} PUT {key} {notation.WordOf(change.Value)}", LineStyle.Good)
-            : new ScreenLine($"{when} DELETE {key}", LineStyle.Dim);
+            ? new ScreenLine($"{when} PUT {key} {notation.WordOf(change.Value)}{previous}", LineStyle.Good)
+            : new ScreenLine($"{when} DELETE {key}{previous}", LineStyle.Dim);
     }
 
-    private sealed record Watch(int Number, KeyRange Keys, bool IsOnce)
+    private sealed record Watch(int Number, string Keys, bool IsOnce)
     {
         public CancellationTokenSource Stop { get; } = new();
 

@@ -129,7 +129,6 @@ public sealed class LockCommandTests(RealNode node) : IClassFixture<RealNode>
     [Theory]
     [InlineData("'9999999999999' is too long", "lock", "a", "--ttl", "9999999999999")]
     [InlineData("NAME is missing", "lock")]
-    [InlineData("cannot be combined with --acquire-timeout", "lock", "a", "--try", "--acquire-timeout=1s")]
     [InlineData("VALUE is missing; use --listen to observe the election", "elect", "boss")]
     [InlineData("--listen does not accept a VALUE", "elect", "boss", "ada", "-l")]
     public async Task Invalid_arguments_are_explained(string expected, params string[] words)

@@ -83,7 +83,7 @@ public sealed class FilterCommandTests : IAsyncLifetime
             ("get a** --match", "position 3"), ("watch a** --match", "position 3"),
             ("get a* --match --prefix", "cannot be combined"), ("get a b --match", "Quote the pattern"),
             ("get a* --match --order descend", "cannot be sorted"), ("watch a --initial --rev 2", "--rev"),
-            ("ls -l", "no option '-l'"),
+            ("ls -l", "unknown option '-l'"),
             ("del app/* --match", "--match"), ("role grant-permission r read app/* --match", "--match"),
         ];
         foreach (var (line, message) in cases)

@@ -152,7 +152,7 @@ public sealed class RangeCommandTests
 
         var run = await TestRun.OfAsync([.. words, "--endpoints", store.Endpoint]);
 
-        var request = Assert.IsType<DeleteRangeRequest>(Assert.Single(store.Seen));
+        var request = Assert.Single(store.Seen.OfType<DeleteRangeRequest>());
         Assert.Equal(range, $"{request.Key.ToStringUtf8()}..{request.RangeEnd.ToStringUtf8()}");
         Assert.Equal("2\n", run.Out);
     }
@@ -197,7 +197,7 @@ public sealed class RangeCommandTests
     [InlineData("KEY is missing; use --all to delete all keys", "del")]
     [InlineData("--all cannot be combined with KEY", "del", "a", "--all")]
     [InlineData("KEY is missing", "get")]
-    [InlineData("KEY must not be empty; use --prefix '' to select all keys", "get", "")]
+    [InlineData("KEY must not be empty; use ls to browse the keys", "get", "")]
     [InlineData("--prefix and --from-key cannot be combined", "get", "a", "--prefix", "--from-key")]
     [InlineData("--prefix cannot be combined with RANGE_END", "get", "a", "b", "--prefix")]
     [InlineData("RANGE_END is given twice", "get", "a", "b", "--range-end", "c")]
@@ -268,8 +268,8 @@ public sealed class RangeCommandTests
     }
 
     [Theory]
-    [InlineData("/", "; to list the keys with this prefix, run: quorate get --prefix /\n", "/registry")]
-    [InlineData("a b", "; to list the keys with this prefix, run: quorate get --prefix 'a b'\n", "a bc")]
+    [InlineData("/", "; to list the keys with this prefix, run: quorate ls /\n", "/registry")]
+    [InlineData("a b", "; to list the keys with this prefix, run: quorate ls 'a b'\n", "a bc")]
     [InlineData("x", "; the store is empty\n")]
     public async Task Missing_key_prints_a_hint_on_a_terminal(string key, string hint, params string[] keys)
     {

@@ -58,7 +58,7 @@ public sealed class TextStaysTextTests(RealNode node) : IClassFixture<RealNode>
 
         var run = await TestRun.OfAsync(["get", $"it's{ClearScreen}", "--endpoints", node.Endpoint], terminal: true);
 
-        Assert.EndsWith("quorate get --prefix $'it\\x27s\\x1b[2J'\n", run.Error);
+        Assert.EndsWith("quorate ls $'it\\x27s\\x1b[2J'\n", run.Error);
     }
 
     [Fact]

@@ -23,6 +23,9 @@ internal sealed class ConfirmationPrompt(Func<bool> isInteractive, Func<string, 
         return new LineReader(context.RawIn).ReadLineAsync(token);
     });
 
+    /// <summary>Whether a question would reach a person.</summary>
+    public bool CanAsk(ClientCall call) => !call.WantsJson && isInteractive();
+
     /// <summary>Prints warnings about a change. If there are any, a terminal asks, and a script continues.</summary>
     /// <exception cref="CommandException">The user did not confirm.</exception>
     public async Task WarnAsync(
@@ -43,7 +46,7 @@ internal sealed class ConfirmationPrompt(Func<bool> isInteractive, Func<string, 
     /// <exception cref="CommandException">The user did not confirm.</exception>
     public async Task AskToContinueAsync(ClientCall call, CancellationToken cancellationToken)
     {
-        if (call.WantsJson || !isInteractive())
+        if (!CanAsk(call))
         {
             return;
         }
@@ -58,14 +61,14 @@ internal sealed class ConfirmationPrompt(Func<bool> isInteractive, Func<string, 
             timeout.IsCancellationRequested && !cancellationToken.IsCancellationRequested)
         {
             call.Context.Out.WriteLine();
-            throw new CommandException("nothing was changed: the question timed out; check the prefix");
+            throw new CommandException("nothing was changed: the question timed out; check the arguments");
         }
     }
 
     /// <exception cref="CommandException">The user did not confirm, or cannot be asked.</exception>
     public async Task RequireAsync(ClientCall call, string question, CancellationToken cancellationToken)
     {
-        if (call.WantsJson || !isInteractive())
+        if (!CanAsk(call))
         {
             var where = call.WantsJson ? "; with JSON output" : " at a terminal; in a script";
             throw new CommandException($"nothing was changed: this command needs confirmation{where}, add --yes")

@@ -10,6 +10,11 @@ namespace Quorate.Cli.Ctl.History;
 /// <summary><c>quorate cp KEY NEW_KEY</c> and <c>quorate mv KEY NEW_KEY</c></summary>
 internal static class CopyCommand
 {
+    private const string Relation = "from";
+
+    // The checks before a copy may have used up the user's rate limit.
+    private static readonly TimeSpan BusyWait = TimeSpan.FromSeconds(3);
+
     public static Command Create(CliContext context, ConfirmationPrompt prompt, bool isMove)
     {
         var source = new Argument<string>("KEY") { Description = "The source key or prefix." };
@@ -20,10 +25,11 @@ internal static class CopyCommand
         };
         var overwrite = new Option<bool>("--overwrite") { Description = "Replace existing keys instead of failing." };
         var (dryRun, yes) = (EditCalls.DryRun(), ConfirmationPrompt.Yes());
+        var inParts = EditInParts.CreateOption();
         var options = new ClientOptions(context, EditCalls.Timeout);
         var command = new Command(isMove ? "mv" : "cp", $"{(isMove ? "Move" : "Copy")} a key or a prefix atomically.")
         {
-            source, destination, prefix, overwrite, dryRun, yes,
+            source, destination, prefix, overwrite, dryRun, yes, inParts,
         };
         var flags = new EditFlags();
         flags.AddTo(command);
@@ -40,36 +46,56 @@ internal static class CopyCommand
                 IncludeLeased = rules.IncludeLeased,
             };
             var edit = new Mvcc.KeyEdit.Copy(from, to, copy.IsPrefix, isMove, copy.Overwrite);
-            var (shown, busyWait) = (new List<string>(), TimeSpan.Zero);
-            if (copy is { IsPrefix: true, DryRun: false } && !call.WantsJson
-                && (FolderPrefix.EndsInName(from) || FolderPrefix.EndsInName(to)))
+            var isConfirmed = parsed.GetValue(yes);
+            if (copy is { IsPrefix: false })
             {
-                var plan = await SendAsync(call, edit, copy with { DryRun = true }, cancellationToken);
-                shown = PrefixCheck.OfPlan(edit, plan);
-                await prompt.WarnAsync(call, shown, parsed.GetValue(yes), cancellationToken);
-
-                // The preview may have used up the user's rate limit.
-                busyWait = TimeSpan.FromSeconds(3);
+                var warnings = await SlipCheck.OfCopyAsync(call, from, to, cancellationToken);
+                await prompt.WarnAsync(call, warnings, isConfirmed || copy.DryRun, cancellationToken);
             }
 
-            var done = await Retry.RunAsync(
-                () => SendAsync(call, edit, copy, cancellationToken), e => e.IsBusy ? busyWait : TimeSpan.Zero,
-                cancellationToken);
-            var report = new EditReport(
-                call, done with { Warnings = [.. PrefixCheck.OfPlan(edit, done).Union(done.Warnings).Except(shown)] });
-            if (copy.DryRun)
+            var parts = new EditInParts(
+                call, prompt, copy, part => SendAsync(call, edit, (CopyOptions)part, cancellationToken))
             {
-                report.PrintPreview("from", isDryRun: true);
-            }
-            else
-            {
-                report.Preview.PrintNotes(call, listsAll: false);
-            }
-
-            await report.PrintResultAsync(copy.DryRun);
+                Verb = isMove ? "Move" : "Copy",
+                Relation = Relation,
+                IsRequested = parsed.GetValue(inParts),
+                IsConfirmed = isConfirmed,
+            };
+            await parts.RunAsync(
+                () => CopyWholeAsync(call, prompt, edit, copy, isConfirmed, cancellationToken), cancellationToken);
             return ExitCodes.Ok;
         });
         return command;
+    }
+
+    private static async Task CopyWholeAsync(
+        ClientCall call, ConfirmationPrompt prompt, Mvcc.KeyEdit.Copy edit, CopyOptions copy, bool isConfirmed,
+        CancellationToken cancellationToken)
+    {
+        List<string> shown = [];
+        if (copy is { IsPrefix: true, DryRun: false } && !call.WantsJson
+            && (FolderPrefix.EndsInName(edit.Source.Span) || FolderPrefix.EndsInName(edit.Destination.Span)))
+        {
+            var plan = await SendAsync(call, edit, copy with { DryRun = true }, cancellationToken);
+            shown = PrefixCheck.OfPlan(edit, plan);
+            await prompt.WarnAsync(call, shown, isConfirmed, cancellationToken);
+        }
+
+        var done = await Retry.RunAsync(
+            () => SendAsync(call, edit, copy, cancellationToken), e => e.IsBusy ? BusyWait : TimeSpan.Zero,
+            cancellationToken);
+        var report = new EditReport(
+            call, done with { Warnings = [.. PrefixCheck.OfPlan(edit, done).Union(done.Warnings).Except(shown)] });
+        if (copy.DryRun)
+        {
+            report.PrintPreview(Relation, isDryRun: true);
+        }
+        else
+        {
+            report.Preview.PrintNotes(call, listsAll: false);
+        }
+
+        await report.PrintResultAsync(copy.DryRun);
     }
 
     private static async Task<EditAnswer> SendAsync(

@@ -23,6 +23,14 @@ internal sealed record EditPreview(int Deleted, int Changed, int Added)
 
     public string SkippedSuffix => Skipped.Count > 0 ? $", {Skipped.Count + Unlisted} skipped" : "";
 
+    /// <summary>The last line of a revert, copy or move.</summary>
+    /// <param name="isDryRun">Whether it was only previewed.</param>
+    /// <param name="revisions">What it wrote, such as "revision 7"; null if it wrote nothing.</param>
+    public string DescribeResult(bool isDryRun, string? revisions) =>
+        isDryRun ? $"Dry run: {Added} to add, {Changed} to change, {Deleted} to delete{SkippedSuffix}"
+        : revisions is null ? $"Nothing to change{SkippedSuffix}"
+        : $"Wrote {revisions}: {Added} added, {Changed} changed, {Deleted} deleted{SkippedSuffix}";
+
     /// <summary>Prints the summary, the changes and the notes, unless the output is JSON.</summary>
     public void Print<T>(
         ClientCall call, IEnumerable<T> changes, Func<T, ChangeKind> kindOf, Action<T> print, bool listsAll)

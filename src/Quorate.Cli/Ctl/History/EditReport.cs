@@ -17,15 +17,16 @@ internal sealed class EditReport(ClientCall call, EditAnswer edit)
             Warnings = edit.Warnings,
         };
 
-    private string? Time => edit.ResolvedTime is { } time ? $"{HistoryPoint.AtTime(time)}" : null;
+    /// <summary>The revision and time that an edit is based on, in words.</summary>
+    public static string BasisOf(EditAnswer edit, string relation) =>
+        $"{relation} revision {edit.ResolvedRevision}{(TimeOf(edit) is { } time ? $" of {time}" : "")}";
 
     /// <summary>Prints the preview, unless the output is JSON.</summary>
     /// <param name="relation">How the edit relates to its resolved revision, such as "back to".</param>
     /// <param name="isDryRun">A dry run lists every key.</param>
     public void PrintPreview(string relation, bool isDryRun)
     {
-        var basis = $"{relation} revision {edit.ResolvedRevision}{(Time is null ? "" : $" of {Time}")}";
-        (Preview with { Basis = edit.ResolvedRevision > 0 ? basis : null }).Print(
+        (Preview with { Basis = edit.ResolvedRevision > 0 ? BasisOf(edit, relation) : null }).Print(
             call, edit.Differences, ChangeKinds.Of, one => _printer.Print(one, warns: true), isDryRun);
         if (!call.WantsJson && edit.Differences.Any(static difference => difference.ValuesOmitted))
         {
@@ -44,18 +45,17 @@ internal sealed class EditReport(ClientCall call, EditAnswer edit)
                 EtcdJson.WriteKeys(json, "skipped", edit.Skipped);
                 json.WriteNumber("revision", edit.Revision);
                 json.WriteNumber("resolved_revision", edit.ResolvedRevision);
-                json.WriteString("resolved_time", Time);
+                json.WriteString("resolved_time", TimeOf(edit));
                 Preview.WriteNotes(json);
             });
         }
 
-        var ((deleted, changed, added), skipped) = (Preview, Preview.SkippedSuffix);
-        _printer.Line(
-            isDryRun ? $"Dry run: {added} to add, {changed} to change, {deleted} to delete{skipped}"
-            : edit.Revision == 0 ? $"Nothing to change{skipped}"
-            : $"Wrote revision {edit.Revision}: {added} added, {changed} changed, {deleted} deleted{skipped}");
+        _printer.Line(Preview.DescribeResult(isDryRun, edit.Revision == 0 ? null : $"revision {edit.Revision}"));
         return Task.CompletedTask;
     }
+
+    private static string? TimeOf(EditAnswer edit) =>
+        edit.ResolvedTime is { } time ? $"{HistoryPoint.AtTime(time)}" : null;
 
     private static int Count(EditAnswer edit, ChangeKind kind) =>
         edit.Differences.Count(difference => ChangeKinds.Of(difference) == kind);

@@ -67,12 +67,30 @@ internal static class PrefixCheck
                 rest = rest with { Key = start };
             }
         }
-        catch (QuorateException e) when (e.Reason is QuorateErrorReason.PermissionDenied
-            or QuorateErrorReason.TooManyRequests or QuorateErrorReason.LimitExceeded or QuorateErrorReason.TooLarge)
+        catch (QuorateException e) when (MayStillWrite(e))
         {
-            // The write may be allowed although this read is not.
+            // The check continues with the keys that were read.
         }
 
         return keys;
     }
+
+    /// <summary>Reads the first key of a range; null if the read is rejected.</summary>
+    public static async Task<GetAnswer?> PeekAsync(
+        ClientCall call, KeyRange keys, bool keysOnly, CancellationToken cancellationToken)
+    {
+        var first = new GetOptions { KeysOnly = keysOnly, Limit = 1 };
+        try
+        {
+            return await call.AskAsync(client => client.Kv.GetAsync(keys, first, cancellationToken), cancellationToken);
+        }
+        catch (QuorateException e) when (MayStillWrite(e))
+        {
+            return null;
+        }
+    }
+
+    // A write may be allowed although the read of its check is not.
+    private static bool MayStillWrite(QuorateException error) => error.Reason is QuorateErrorReason.PermissionDenied
+        or QuorateErrorReason.TooManyRequests or QuorateErrorReason.LimitExceeded or QuorateErrorReason.TooLarge;
 }

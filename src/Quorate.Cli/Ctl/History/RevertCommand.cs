@@ -19,6 +19,7 @@ internal sealed class RevertCommand(ConfirmationPrompt prompt)
     private readonly Option<bool> _all = new("--all") { Description = "Revert all keys instead of a prefix." };
     private readonly Option<bool> _yes = ConfirmationPrompt.Yes();
     private readonly Option<bool> _dryRun = EditCalls.DryRun();
+    private readonly Option<bool> _inParts = EditInParts.CreateOption();
     private readonly EditFlags _flags = new();
 
     public Command Create(CliContext context)
@@ -26,7 +27,7 @@ internal sealed class RevertCommand(ConfirmationPrompt prompt)
         var options = new ClientOptions(context, EditCalls.Timeout);
         var command = new Command("revert", "Undo a revision, or return keys to a past point.")
         {
-            _to, _revision, _all, _yes, _dryRun,
+            _to, _revision, _all, _yes, _dryRun, _inParts,
         };
         _prefix.AddTo(command);
         _flags.AddTo(command);
@@ -43,10 +44,41 @@ internal sealed class RevertCommand(ConfirmationPrompt prompt)
             throw CommandException.Usage(fault);
         }
 
-        var rules = _flags.Read(parsed);
-        var preview = await RevertAsync(rules with { DryRun = true });
+        var rules = _flags.Read(parsed) with { DryRun = isDryRun };
+        var edit = new EditInParts(call, prompt, rules, SendAsync)
+        {
+            Verb = "Revert",
+            Relation = RelationOf(parsed),
+            IsRequested = parsed.GetValue(_inParts),
+            IsConfirmed = parsed.GetValue(_yes),
+            AlwaysAsks = true,
+            HasAge = parsed.GetValue(_to) is { Age: not null },
+        };
+        await edit.RunAsync(
+            () => RevertWholeAsync(parsed, call, rules, SendAsync, cancellationToken), cancellationToken);
+        return ExitCodes.Ok;
+
+        async Task<EditAnswer> SendAsync(EditOptions options)
+        {
+            var scope = keys ?? KeyRange.All;
+            var plan = await call.EditAsync(
+                history => parsed.GetValue(_to) is { } point
+                    ? history.RevertAsync(scope, point, options, cancellationToken)
+                    : history.RevertRevisionAsync(parsed.GetValue(_revision), keys, options, cancellationToken),
+                cancellationToken);
+            var revert = new Mvcc.KeyEdit.Revert(new(scope.Key.Memory, scope.End.Memory), To: default);
+            return plan with { Warnings = [.. PrefixCheck.OfPlan(revert, plan).Union(plan.Warnings)] };
+        }
+    }
+
+    private async Task RevertWholeAsync(
+        ParseResult parsed, ClientCall call, EditOptions rules, Func<EditOptions, Task<EditAnswer>> send,
+        CancellationToken cancellationToken)
+    {
+        var (keys, isDryRun) = (_prefix.Read(parsed), rules.DryRun);
+        var preview = await send(rules with { DryRun = true });
         var report = new EditReport(call, preview);
-        report.PrintPreview(parsed.GetValue(_to) is null ? "undo" : "back to", isDryRun);
+        report.PrintPreview(RelationOf(parsed), isDryRun);
         if (call.WantsTable && keys is { } range && (isDryRun || !parsed.GetValue(_yes)))
         {
             var history = await call.AskAsync(
@@ -62,24 +94,13 @@ internal sealed class RevertCommand(ConfirmationPrompt prompt)
                 await prompt.RequireAsync(call, $"{report.Preview.Counts}. Revert?", cancellationToken);
             }
 
-            report = new EditReport(call, await RevertAsync(rules with { Preview = preview.Preview }));
+            report = new EditReport(call, await send(rules with { Preview = preview.Preview }));
         }
 
         await report.PrintResultAsync(isDryRun);
-        return ExitCodes.Ok;
-
-        async Task<EditAnswer> RevertAsync(EditOptions options)
-        {
-            var scope = keys ?? KeyRange.All;
-            var plan = await call.EditAsync(
-                history => parsed.GetValue(_to) is { } point
-                    ? history.RevertAsync(scope, point, options, cancellationToken)
-                    : history.RevertRevisionAsync(parsed.GetValue(_revision), keys, options, cancellationToken),
-                cancellationToken);
-            var edit = new Mvcc.KeyEdit.Revert(new(scope.Key.Memory, scope.End.Memory), To: default);
-            return plan with { Warnings = [.. PrefixCheck.OfPlan(edit, plan).Union(plan.Warnings)] };
-        }
     }
+
+    private string RelationOf(ParseResult parsed) => parsed.GetValue(_to) is null ? "undo" : "back to";
 
     private string? FaultIn(ParseResult parsed, KeyRange? keys) =>
         (parsed.GetValue(_to), parsed.GetResult(_revision)) switch

@@ -25,6 +25,10 @@ internal static class ArgumentBytes
         return $"{word}";
     }
 
+    /// <summary>Like <see cref="ToWord"/>, but escapes a leading dash too, so that the word is no option.</summary>
+    public static string ToKeyWord(ReadOnlySpan<byte> bytes) =>
+        bytes is [(byte)'-', .. var rest] ? $"{(char)(HalfPairs + '-')}{ToWord(rest)}" : ToWord(bytes);
+
     public static byte[] Of(string word)
     {
         var bytes = new ArrayBufferWriter<byte>();

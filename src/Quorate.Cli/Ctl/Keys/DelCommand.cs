@@ -13,7 +13,8 @@ internal static class DelCommand
 
     public static Command Create(CliContext context)
     {
-        var (deletes, options) = (new DeletionOptions(), new ClientOptions(context));
+        var keys = KeyOptions.ToDelete();
+        var (deletes, options) = (new DeletionOptions(keys), new ClientOptions(context));
         var command = new Command(Name, "Delete a key or a range of keys, and print the number deleted.");
         var yes = ConfirmationPrompt.Yes();
         deletes.AddTo(command);
@@ -22,16 +23,34 @@ internal static class DelCommand
         ClientCommand.SetBody(command, options, context, async (parsed, call, cancellationToken) =>
         {
             var delete = deletes.Read(parsed);
-            await ConfirmationPrompt.At(context)
-                .ConfirmRangeAsync(call, delete.Keys, parsed.GetValue(yes), cancellationToken);
-            call.NewPrinter().Print(await (delete.Keys.IsOneKey
-                ? call.AskAsync(DeleteAsync, cancellationToken)
-                : call.AskSlowAsync("deleting", DeleteAsync, cancellationToken)));
-            return ExitCodes.Ok;
+            var warnings = await PrefixCheck.OfRangeAsync(call, delete.Keys, cancellationToken);
+            if (keys.HasEndArgument(parsed))
+            {
+                warnings.AddRange(await SlipCheck.OfDeleteAsync(call, delete.Keys, cancellationToken));
+            }
 
-            Task<DeleteAnswer> DeleteAsync(IQuorateClient client) =>
-                client.Kv.DeleteAsync(delete.Keys, delete.Options, cancellationToken);
+            await ConfirmationPrompt.At(context).WarnAsync(call, warnings, parsed.GetValue(yes), cancellationToken);
+            call.NewPrinter().Print(await RunAsync(call, delete, cancellationToken));
+            return ExitCodes.Ok;
         });
         return command;
+    }
+
+    /// <summary>Deletes keys, on the command line and in the shell.</summary>
+    public static async Task<DeleteAnswer> RunAsync(
+        ClientCall call, Op.Delete delete, CancellationToken cancellationToken)
+    {
+        var response = await (delete.Keys.IsOneKey
+            ? call.AskAsync(DeleteAsync, cancellationToken)
+            : call.AskSlowAsync("deleting", DeleteAsync, cancellationToken));
+        if (response.Deleted == 0 && delete.Keys.Key.Span is [.., (byte)'*'])
+        {
+            call.Context.Warn("nothing was deleted: * is no wildcard here; for a folder, use --prefix and omit the *");
+        }
+
+        return response;
+
+        Task<DeleteAnswer> DeleteAsync(IQuorateClient client) =>
+            client.Kv.DeleteAsync(delete.Keys, delete.Options, cancellationToken);
     }
 }

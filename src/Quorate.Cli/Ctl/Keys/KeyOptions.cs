@@ -5,7 +5,7 @@ using Quorate.Client;
 namespace Quorate.Cli.Ctl.Keys;
 
 /// <summary>The etcdctl-compatible arguments that select a key or a range.</summary>
-internal sealed class KeyOptions
+internal sealed class KeyOptions : IKeyArguments
 {
     private readonly Argument<string?> _key = new("KEY")
     {
@@ -31,7 +31,7 @@ internal sealed class KeyOptions
     private readonly Option<bool>? _all;
 
     // The hint on how to select all keys, shown if no key is given.
-    private readonly string _every = "use --prefix '' to select all keys";
+    private readonly string _every = "use ls to browse the keys, or --prefix '' to select them all";
 
     private KeyOptions()
     {
@@ -60,7 +60,9 @@ internal sealed class KeyOptions
     public static KeyOptions ToDelete() => new(new Option<bool>("--all") { Description = "Delete all keys." });
 
     /// <summary>The arguments for <c>watch</c>, with defaults for the key and the range end.</summary>
-    public static KeyOptions ToWatch(string? key, string? end) => new(key, end);
+    public static KeyOptions ToWatch(Func<string, string?> environment) => new(
+        environment("QUORATE_WATCH_KEY") ?? environment("ETCDCTL_WATCH_KEY"),
+        environment("QUORATE_WATCH_RANGE_END") ?? environment("ETCDCTL_WATCH_RANGE_END"));
 
     public void AddTo(Command command)
     {
@@ -79,6 +81,9 @@ internal sealed class KeyOptions
 
     /// <summary>Whether the KEY argument was omitted. It is optional only for the <c>watch</c> command.</summary>
     public bool AreMissing(CommandResult result) => result.GetValue(_key) is null;
+
+    /// <summary>Whether the range has its end as a second argument, which no option marks as one.</summary>
+    public bool HasEndArgument(ParseResult parsed) => parsed.GetValue(_end) is [_, ..];
 
     /// <summary>The key as it was typed.</summary>
     public string KeyOf(ParseResult parsed) => parsed.GetValue(_key) ?? "";

@@ -1,5 +1,4 @@
 using System.CommandLine;
-using System.CommandLine.Parsing;
 using System.Text;
 using System.Text.Json;
 using Quorate.Cli.Ctl.Printing;
@@ -35,29 +34,23 @@ internal static class LsCommand
         options.AddTo(command);
         ClientCommand.SetBody(command, options, context, async (parsed, call, cancellationToken) =>
         {
-            var typed = parsed.GetValue(prefix) ?? "";
-            if (typed.StartsWith('-') && parsed.Tokens.All(static token => token.Type != TokenType.DoubleDash))
-            {
-                throw CommandException.Usage(
-                    $"ls has no option '{typed}'; put -- before a prefix that starts with a dash");
-            }
-
-            Bytes below = ArgumentBytes.Of(typed);
+            Bytes below = ArgumentBytes.Of(parsed.GetValue(prefix) ?? "");
             var read = await FilteredRead.BeginAsync(
                 call, KeyRange.Prefix(below), new() { KeysOnly = true }, parsed.GetValue(at), cancellationToken);
             var parts = read.ListAsync(below, cancellationToken).Chunk(PartEntriesMax)
                 .TakeWhile(_ => !context.IsOutputClosed());
-            await (call.WantsJson ? PrintJsonAsync(call, read, parts) : PrintTextAsync(call, typed, parts));
+            await (call.WantsJson ? PrintJsonAsync(call, read, parts) : PrintTextAsync(call, below, parts));
             return ExitCodes.Ok;
         });
         return command;
     }
 
-    private static async Task PrintTextAsync(ClientCall call, string prefix, IAsyncEnumerable<ListEntry[]> parts)
+    private static async Task PrintTextAsync(ClientCall call, Bytes prefix, IAsyncEnumerable<ListEntry[]> parts)
     {
         var isEmpty = true;
-        await foreach (var part in parts)
+        await foreach (var found in parts)
         {
+            var part = call.ShellNotation == ByteNotation.Hexadecimal ? Array.ConvertAll(found, ToHexadecimal) : found;
             if (call.Form is OutputFormat.Table or OutputFormat.Wide)
             {
                 TableRow[] rows = [.. part.Select(one => new TableRow($"{one.Key}", one.IsFolder ? "folder" : "key"))];
@@ -73,10 +66,13 @@ internal static class LsCommand
 
         if (isEmpty && call.Context.OutputIsTerminal)
         {
-            var advice = MatchOption.Suggest(call.Context, GetCommand.Name, prefix);
+            var advice = KeyHints.SuggestPattern(call, GetCommand.Name, prefix);
             await call.Context.Error.WriteLineAsync(advice is null ? "no keys found" : $"no keys found; {advice}");
         }
     }
+
+    private static ListEntry ToHexadecimal(ListEntry entry) =>
+        entry with { Key = ByteNotation.Hexadecimal.WordOf(entry.Key) };
 
     private static void PrintLines(CliContext context, ListEntry[] entries)
     {

@@ -1,7 +1,5 @@
 using System.CommandLine;
 using Quorate.Cli.Errors;
-using Quorate.Cli.Platform;
-using Quorate.Cli.Text;
 using Quorate.Client;
 using Shared;
 
@@ -20,12 +18,6 @@ internal sealed class MatchOption
         Description = "Treat KEY as a pattern: * matches any text between slashes, and ** any number of levels. "
             + "Quote it, as in 'services/*/health'. A backslash escapes.",
     };
-
-    /// <summary>Advice for a key that was probably meant as a pattern; null for any other key.</summary>
-    public static string? Suggest(CliContext context, string command, string key) =>
-        key.Contains('*', StringComparison.Ordinal) && KeyPattern.TryParse(ArgumentBytes.Of(key), out _, out _)
-            ? $"to use * as a wildcard, run: {ShellLine.Of(context.Called, [command, Name, key])}"
-            : null;
 
     public void AddTo(Command command) => command.Options.Add(_match);
 

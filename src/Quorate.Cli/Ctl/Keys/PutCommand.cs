@@ -1,9 +1,6 @@
 using System.CommandLine;
-using Quorate.Cli.Ctl.Leases;
 using Quorate.Cli.Errors;
-using Quorate.Cli.Parsing;
 using Quorate.Cli.Platform;
-using Quorate.Client;
 
 namespace Quorate.Cli.Ctl.Keys;
 
@@ -22,15 +19,9 @@ internal static class PutCommand
     public static Command Create(CliContext context)
     {
         var (writes, options) = (new WriteOptions(), new ClientOptions(context));
-        var condition = new PutCondition();
+        var arguments = new PutArguments(writes);
         var command = new Command(Name, "Set the value of a key.");
-        var ttl = Duration.TtlOption(
-            "--ttl",
-            "Delete the key after this time, such as 30s or 1h, by attaching it to a new lease. The table of get shows "
-            + "the remaining seconds. Over HTTP, use PUT /key/KEY?ttl=30s and GET /key/KEY?verbose.");
-        writes.AddTo(command);
-        command.Options.Add(ttl);
-        condition.AddTo(command);
+        arguments.AddTo(command);
         options.AddTo(command, printsKeys: true);
         ClientCommand.SetBody(command, options, context, async (parsed, call, cancellationToken) =>
         {
@@ -38,39 +29,10 @@ internal static class PutCommand
             var input = writes.WantsInput(parsed) && !context.IsInteractive
                 ? await ReadAsync(context.RawIn, cancellationToken)
                 : [];
-            var put = writes.Read(parsed, input);
-            var revision = condition.Read(parsed, put.Options!);
-            call.NewPrinter().Print(parsed.GetResult(ttl) is null
-                ? await PutAsync(call, put, revision, cancellationToken)
-                : await PutWithTtlAsync(call, put, revision, parsed.GetValue(ttl), cancellationToken));
+            call.NewPrinter().Print(await arguments.Read(parsed, input).RunAsync(call, cancellationToken));
             return ExitCodes.Ok;
         });
         return command;
-    }
-
-    private static Task<PutAnswer> PutAsync(
-        ClientCall call, Op.Put put, long? ifRevision, CancellationToken cancellationToken) =>
-        ifRevision is { } revision
-            ? PutCondition.PutAsync(call, put, revision, cancellationToken)
-            : call.AskAsync(
-                client => client.Kv.PutAsync(put.Key, put.Value, put.Options, cancellationToken), cancellationToken);
-
-    private static Task<PutAnswer> PutWithTtlAsync(
-        ClientCall call, Op.Put put, long? ifRevision, long seconds, CancellationToken cancellationToken)
-    {
-        var options = put.Options!;
-        if (seconds < 1 || options.Lease != LeaseId.None || options.IgnoreLease)
-        {
-            throw CommandException.Usage(seconds < 1
-                ? "--ttl must be at least 1s; omit it for a key that does not expire"
-                : "--ttl creates a new lease and cannot be combined with --lease or --ignore-lease");
-        }
-
-        return TtlLeases.WriteAsync(
-            call, TimeSpan.FromSeconds(seconds),
-            lease => PutAsync(
-                call, put with { Options = options with { Lease = lease } }, ifRevision, cancellationToken),
-            cancellationToken);
     }
 
     // Collects chunks, because a buffer that doubles needs several times the size of the input.

@@ -7,7 +7,7 @@ namespace Quorate.Cli.Ctl.Keys;
 /// <summary>The etcdctl-compatible arguments of <c>get</c>.</summary>
 internal sealed class ReadOptions
 {
-    private readonly KeyOptions _keys = KeyOptions.ToRead();
+    private readonly IKeyArguments _keys;
 
     private readonly Option<string> _level = new("--level")
     {
@@ -34,8 +34,9 @@ internal sealed class ReadOptions
     private readonly Option<long> _minCreate = NumberOption.Create("--min-create-rev", "The minimum create revision.");
     private readonly Option<long> _maxCreate = NumberOption.Create("--max-create-rev", "The maximum create revision.");
 
-    public ReadOptions()
+    public ReadOptions(IKeyArguments keys)
     {
+        _keys = keys;
         _level.AcceptOnlyFromAmong("stale", "default", "consistent");
         _consistency.AcceptOnlyFromAmong("l", "s");
         _order.AcceptOnlyFromAmong(StringComparer.OrdinalIgnoreCase, "ASCEND", "DESCEND");
@@ -68,9 +69,6 @@ internal sealed class ReadOptions
             }
         });
     }
-
-    /// <summary>The key as it was typed.</summary>
-    public string KeyOf(ParseResult parsed) => _keys.KeyOf(parsed);
 
     /// <summary>Builds the read operation.</summary>
     public Op.Get Read(ParseResult parsed) => new(_keys.Read(parsed), new GetOptions

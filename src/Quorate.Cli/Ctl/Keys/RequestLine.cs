@@ -11,8 +11,8 @@ namespace Quorate.Cli.Ctl.Keys;
 internal sealed class RequestLine
 {
     private readonly WriteOptions _writes = new();
-    private readonly ReadOptions _reads = new();
-    private readonly DeletionOptions _deletes = new();
+    private readonly ReadOptions _reads = new(KeyOptions.ToRead());
+    private readonly DeletionOptions _deletes = new(KeyOptions.ToDelete());
     private readonly Command _line;
 
     public RequestLine()

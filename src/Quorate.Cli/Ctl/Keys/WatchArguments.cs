@@ -1,24 +1,15 @@
 using System.CommandLine;
-using System.CommandLine.Parsing;
 using Quorate.Cli.Errors;
 using Quorate.Cli.Parsing;
 using Quorate.Client;
 
 namespace Quorate.Cli.Ctl.Keys;
 
-/// <summary>The keys to watch, and the command to run for each change.</summary>
-internal sealed record WatchOrder(KeyRange Keys, WatchOptions Options, IReadOnlyList<string> Command)
-{
-    /// <summary>Whether the watch starts with the current values.</summary>
-    public bool WantsInitial { get; init; }
-}
-
-/// <summary>The etcdctl-compatible arguments of <c>watch</c>, on the command line and in interactive mode.</summary>
-internal sealed class WatchArguments
+/// <summary>The etcdctl-compatible arguments of <c>watch</c>, on the command line and in the shell.</summary>
+internal sealed class WatchArguments(IKeyArguments keys)
 {
     private const string CommandMark = "--";
 
-    private readonly KeyOptions _keys;
     private readonly MatchOption _match = new();
 
     private readonly Option<bool> _initial = new("--initial")
@@ -41,39 +32,41 @@ internal sealed class WatchArguments
     // parsed as keys.
     private readonly Option<string[]> _command = new("--run") { Hidden = true, DefaultValueFactory = _ => [] };
 
-    public WatchArguments(Func<string, string?> environment) => _keys = KeyOptions.ToWatch(
-        environment("QUORATE_WATCH_KEY") ?? environment("ETCDCTL_WATCH_KEY"),
-        environment("QUORATE_WATCH_RANGE_END") ?? environment("ETCDCTL_WATCH_RANGE_END"));
-
     /// <summary>
-    /// Rewrites the words after <c>--</c> as <c>--run</c> options, so that they are not parsed as keys.
+    /// Rewrites the words after <c>--</c> as <c>--run</c> options, so that they are not parsed as keys. No command
+    /// starts with a dash, so such a word is a key, and the command then follows a second <c>--</c>.
     /// </summary>
     public static string[] MarkCommand(IReadOnlyList<string> words)
     {
         string[] own = [.. words.TakeWhile(word => word != CommandMark)];
-        return [.. own, .. words.Skip(own.Length + 1).Select(word => $"--run={word}")];
+        string[] rest = [.. words.Skip(own.Length + 1)];
+        string[] keys = rest is [['-', ..], ..] ? [CommandMark, .. rest.TakeWhile(word => word != CommandMark)] : [];
+        return [.. own, .. rest.Skip(keys.Length).Select(word => $"--run={word}"), .. keys];
     }
 
-    public void AddTo(Command command)
+    /// <summary>Adds the options of a watch that prints between the commands of a shell.</summary>
+    public void AddBackgroundTo(Command command)
     {
-        _keys.AddTo(command);
+        keys.AddTo(command);
         _match.AddTo(command);
         command.Options.Add(_initial);
         command.Options.Add(_revision);
         command.Options.Add(_previous);
+    }
+
+    public void AddTo(Command command)
+    {
+        AddBackgroundTo(command);
         command.Options.Add(_reportsProgress);
         command.Options.Add(_command);
     }
-
-    /// <summary>Whether the KEY argument was omitted.</summary>
-    public bool HaveNoKey(CommandResult result) => _keys.AreMissing(result);
 
     /// <summary>Builds the watch request.</summary>
     /// <exception cref="CommandException">The pattern is invalid, or the options conflict.</exception>
     public WatchOrder Read(ParseResult parsed)
     {
-        var keys = _keys.Read(parsed);
-        var pattern = _match.Read(parsed, keys);
+        var range = keys.Read(parsed);
+        var pattern = _match.Read(parsed, range);
         var options = new WatchOptions
         {
             StartRevision = parsed.GetValue(_revision),
@@ -87,7 +80,7 @@ internal sealed class WatchArguments
         }
 
         // The client narrows the range to that of the pattern.
-        return new(pattern is null ? keys : KeyRange.All, options, parsed.GetRequiredValue(_command))
+        return new(pattern is null ? range : KeyRange.All, options, parsed.GetValue(_command) ?? [])
         {
             WantsInitial = parsed.GetValue(_initial),
         };

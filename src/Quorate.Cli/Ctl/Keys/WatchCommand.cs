@@ -12,7 +12,8 @@ internal static class WatchCommand
 
     public static Command Create(CliContext context)
     {
-        var words = new WatchArguments(context.Environment);
+        var keys = KeyOptions.ToWatch(context.Environment);
+        var words = new WatchArguments(keys);
         var options = new ClientOptions(context) { FailsOverEarly = true };
         var reads = new Option<bool>("--interactive", "-i")
         {
@@ -24,7 +25,7 @@ internal static class WatchCommand
         command.Options.Add(reads);
         command.Validators.Add(result =>
         {
-            if (!result.GetValue(reads) && words.HaveNoKey(result))
+            if (!result.GetValue(reads) && keys.AreMissing(result))
             {
                 result.AddError("KEY is missing");
             }

@@ -11,7 +11,9 @@ namespace Quorate.Cli.Ctl.Keys;
 internal sealed class WatchLines(ClientCall call, LineReader input)
 {
     private readonly Watcher _watcher = new(call);
-    private readonly WatchArguments _words = new(call.Context.Environment);
+    private readonly KeyOptions _keys = KeyOptions.ToWatch(call.Context.Environment);
+
+    private WatchArguments Arguments => field ??= new(_keys);
 
     /// <summary>
     /// Runs the command on each input line. After the input ends, the watches continue until cancelled.
@@ -19,7 +21,7 @@ internal sealed class WatchLines(ClientCall call, LineReader input)
     public async Task RunAsync(CancellationToken cancellationToken)
     {
         var line = new Command(WatchCommand.Name);
-        _words.AddTo(line);
+        Arguments.AddTo(line);
         var watches = new List<Task>();
         while (await input.ReadLineAsync(cancellationToken) is { } text)
         {
@@ -53,12 +55,12 @@ internal sealed class WatchLines(ClientCall call, LineReader input)
         string[] args = [.. ClientArguments.SettleSwitches(WatchArguments.MarkCommand(words), line)];
         var parsed = line.Parse(args, CommandParser.Configuration);
         var (_, faults) = UsageErrors.Of(parsed, args);
-        if (faults.Count > 0 || _words.HaveNoKey(parsed.CommandResult))
+        if (faults.Count > 0 || _keys.AreMissing(parsed.CommandResult))
         {
             throw CommandException.Usage(faults.Count > 0 ? string.Join("; ", faults) : "KEY is missing");
         }
 
-        var order = _words.Read(parsed);
+        var order = Arguments.Read(parsed);
         return order with { Options = order.Options with { TellProgress = true } };
     }
 

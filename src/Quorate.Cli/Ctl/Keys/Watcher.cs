@@ -1,4 +1,3 @@
-using System.Runtime.CompilerServices;
 using System.Text;
 using System.Text.Unicode;
 using Quorate.Cli.Ctl.Printing;
@@ -22,49 +21,22 @@ internal sealed class Watcher(ClientCall call)
     /// <exception cref="QuorateException">The watch has failed.</exception>
     public async Task RunAsync(WatchOrder order, CancellationToken cancellationToken)
     {
-        if (order.Keys.IsOneKey && call.Context.OutputIsTerminal
-            && MatchOption.Suggest(call.Context, WatchCommand.Name, $"{order.Keys.Key}") is { } advice)
-        {
-            call.Context.WarnNow($"watching only this exact key; {advice}");
-        }
-
-        var options = order.Options with { OnConnectionChanged = ReportConnection };
-        var responses = call.StreamAsync(
-            client => order.WantsInitial
-                ? WatchWithInitialAsync(client, order.Keys, options, cancellationToken)
-                : client.Watch.WatchAsync(order.Keys, options, cancellationToken),
-            cancellationToken);
-        await foreach (var response in responses)
+        await foreach (var update in order.RunAsync(call, call.Context.WarnNow, cancellationToken))
         {
             if (call.Context.IsOutputClosed())
             {
                 return;
             }
 
-            lock (_gate)
+            if (update.Events.Count > 0 || update.Kind == WatchUpdateKind.Changes)
             {
-                _printer.Print(response);
-            }
+                var response = new WatchAnswer(update.Header with { Revision = update.Revision }, update.Events);
+                lock (_gate)
+                {
+                    _printer.Print(response);
+                }
 
-            if (order.Command.Count > 0)
-            {
                 await RunForAsync(response, order.Command, cancellationToken);
-            }
-        }
-    }
-
-    // Returns the initial values as puts, and prints the markers around them.
-    private async IAsyncEnumerable<WatchAnswer> WatchWithInitialAsync(
-        IQuorateClient client, KeyRange keys, WatchOptions options,
-        [EnumeratorCancellation] CancellationToken cancellationToken)
-    {
-        var deletes = new ResetDeletes();
-        await foreach (var update in client.WatchWithInitialAsync(keys, options, cancellationToken))
-        {
-            var events = deletes.EventsOf(update);
-            if (events.Count > 0 || update.Kind == WatchUpdateKind.Changes)
-            {
-                yield return new WatchAnswer(update.Header with { Revision = update.Revision }, events);
             }
 
             if (update.Kind is WatchUpdateKind.Reset or WatchUpdateKind.Synced)
@@ -81,13 +53,6 @@ internal sealed class Watcher(ClientCall call)
     private void PrintMarker(WatchUpdate marker)
     {
         var context = call.Context;
-        if (marker.Kind == WatchUpdateKind.Reset)
-        {
-            context.WarnNow(
-                "the watch cannot resume, because the store was compacted or restored; starting over with the "
-                + $"values at revision {marker.Revision}, followed by a delete for each key that is gone");
-        }
-
         if (call.WantsJson)
         {
             var line = EtcdJson.Object(json =>
@@ -106,13 +71,10 @@ internal sealed class Watcher(ClientCall call)
         }
     }
 
-    private void ReportConnection(QuorateException? error) => call.Context.WarnNow(
-        error is null ? "the watch has resumed" : $"the watch has no connection and keeps retrying: {error.Message}");
-
     private async Task RunForAsync(
         WatchAnswer response, IReadOnlyList<string> command, CancellationToken cancellationToken)
     {
-        foreach (var change in response.Events)
+        foreach (var change in command.Count > 0 ? response.Events : [])
         {
             var code = await ChildCommand.RunAsync(
                 call.Context, command, Variables(response, change), isUnderLock: false, cancellationToken);

@@ -6,32 +6,40 @@ using Quorate.Client;
 namespace Quorate.Cli.Ctl.Keys;
 
 /// <summary>The etcdctl-compatible arguments of <c>put</c>.</summary>
-internal sealed class WriteOptions
+/// <param name="key">The KEY argument.</param>
+/// <param name="value">The optional VALUE argument.</param>
+/// <param name="decode">Converts the word of either to its bytes.</param>
+internal sealed class WriteOptions(Argument<string?> key, Argument<string?> value, Func<string, byte[]> decode)
 {
     private const string StandardInput = "-";
-
-    private readonly Argument<string> _key = new("KEY") { Description = "The key." };
-
-    private readonly Argument<string?> _value = new("VALUE")
-    {
-        Description = "The value. Read from standard input if omitted or \"-\".",
-        Arity = ArgumentArity.ZeroOrOne,
-    };
 
     private readonly Option<LeaseId> _lease = LeaseIdText.Option("--lease", "The ID of a lease to attach the key to.");
     private readonly Option<bool> _previous = new("--prev-kv") { Description = "Print the previous value." };
     private readonly Option<bool> _keepsValue = new("--ignore-value") { Description = "Keep the current value." };
     private readonly Option<bool> _keepsLease = new("--ignore-lease") { Description = "Keep the current lease." };
 
+    /// <summary>The arguments of the command line, where words are text.</summary>
+    public WriteOptions()
+        : this(
+            new("KEY") { Description = "The key.", Arity = ArgumentArity.ExactlyOne },
+            new("VALUE")
+            {
+                Description = "The value. Read from standard input if omitted or \"-\".",
+                Arity = ArgumentArity.ZeroOrOne,
+            },
+            ArgumentBytes.Of)
+    {
+    }
+
     public void AddTo(Command command)
     {
-        command.Arguments.Add(_key);
-        command.Arguments.Add(_value);
+        command.Arguments.Add(key);
+        command.Arguments.Add(value);
         command.Options.Add(_lease);
         command.Options.Add(_previous);
         command.Options.Add(_keepsValue);
         command.Options.Add(_keepsLease);
-        _key.Validators.Add(result =>
+        key.Validators.Add(result =>
         {
             if (string.IsNullOrEmpty(result.GetValueOrDefault<string>()))
             {
@@ -40,7 +48,7 @@ internal sealed class WriteOptions
         });
         command.Validators.Add(result =>
         {
-            if (result.GetValue(_keepsValue) && result.GetValue(_value) is not null)
+            if (result.GetValue(_keepsValue) && result.GetValue(value) is not null)
             {
                 result.AddError("--ignore-value cannot be combined with VALUE");
             }
@@ -54,7 +62,7 @@ internal sealed class WriteOptions
 
     /// <summary>Whether the value must be read from standard input.</summary>
     public bool WantsInput(ParseResult parsed) =>
-        !parsed.GetValue(_keepsValue) && parsed.GetValue(_value) is null or StandardInput;
+        !parsed.GetValue(_keepsValue) && parsed.GetValue(value) is null or StandardInput;
 
     /// <summary>Builds the put operation.</summary>
     /// <param name="parsed">The parsed arguments.</param>
@@ -71,13 +79,13 @@ internal sealed class WriteOptions
         };
 
         // Empty input usually means that a script forgot the value, so it is accepted only with an explicit "-".
-        var value = parsed.GetValue(_value) switch
+        var bytes = parsed.GetValue(value) switch
         {
             StandardInput when input is not null => input,
-            { } word => ArgumentBytes.Of(word),
+            { } word => decode(word),
             null when options.IgnoreValue => [],
             null => input is { Length: > 0 } ? input : throw CommandException.Usage("VALUE is missing"),
         };
-        return new Op.Put(ArgumentBytes.Of(parsed.GetRequiredValue(_key)), value, options);
+        return new Op.Put(decode(parsed.GetRequiredValue(key)!), bytes, options);
     }
 }

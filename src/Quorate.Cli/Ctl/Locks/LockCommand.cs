@@ -41,13 +41,6 @@ internal static class LockCommand
         {
             name, words, seconds, skips, waitSeconds,
         };
-        command.Validators.Add(result =>
-        {
-            if (result.GetValue(skips) && result.GetResult(waitSeconds) is not null)
-            {
-                result.AddError("--try does not wait, so it cannot be combined with --acquire-timeout; remove one");
-            }
-        });
         options.AddTo(command, printsKeys: true);
         ClientCommand.SetBody(command, options, context, async (parsed, call, cancellationToken) =>
         {
@@ -57,6 +50,11 @@ internal static class LockCommand
             long? waitLimit = parsed.GetResult(waitSeconds) is null ? null : parsed.GetValue(waitSeconds);
             if (parsed.GetValue(skips))
             {
+                if (waitLimit is not null)
+                {
+                    context.WarnNow($"{skips.Name} does not wait, so {waitSeconds.Name} is ignored; remove one");
+                }
+
                 waitLimit = 0;
             }
 

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Quorate.Cli.Errors;
+using Quorate.Cli.Terminal;
 using Quorate.Client;
 
 namespace Quorate.Cli.Ctl.Printing;
@@ -20,11 +21,16 @@ internal sealed class RemainingTtls(ClientCall call)
     private int _lookupsLeft = LookupsMax;
     private bool _hasWarned;
 
+    public static TableColumn Column { get; } = new("ttl", 1) { IsNumber = true };
+
     /// <summary>Whether any key of the last lookup has a lease.</summary>
     public bool HasLeases => !_cells.IsEmpty;
 
     /// <summary>The remaining seconds, or an empty string for a key without a lease.</summary>
     public string CellOf(KeyValue key) => _cells.GetValueOrDefault(key.Lease, "");
+
+    /// <summary>Appends the TTL's cell or column to a row, unless no key has a lease.</summary>
+    public T[] AddTo<T>(T[] row, T ttl) => HasLeases ? [.. row, ttl] : row;
 
     /// <summary>Replaces the known TTLs with those of <paramref name="keys"/>.</summary>
     public async Task LookUpAsync(IReadOnlyList<KeyValue> keys, CancellationToken cancellationToken)

@@ -13,8 +13,6 @@ internal sealed class TerminalPrinter(ClientCall call, KeyParts parts = KeyParts
         new("created", 3) { IsNumber = true }, new("changed", 1) { IsNumber = true }, new("lease", 4),
     ];
 
-    private static readonly TableColumn TtlColumn = new("ttl", 1) { IsNumber = true };
-
     // Each header is as wide as its values, so that the successive tables of a watch line up.
     private static readonly TableColumn[] ChangeColumns =
     [
@@ -43,7 +41,7 @@ internal sealed class TerminalPrinter(ClientCall call, KeyParts parts = KeyParts
         else if (keys.Count > 0)
         {
             var rows = keys.Select(key => new TableRow(Shown(Cells(key), _ttls.CellOf(key))));
-            call.Print(Shown(KeyColumns, TtlColumn), [.. rows]);
+            call.Print(Shown(KeyColumns, RemainingTtls.Column), [.. rows]);
         }
     }
 
@@ -87,11 +85,8 @@ internal sealed class TerminalPrinter(ClientCall call, KeyParts parts = KeyParts
         key.Lease == LeaseId.None ? "" : $"{key.Lease}",
     ];
 
-    private T[] Shown<T>(T[] cells, T ttl)
-    {
-        T[] shown = _parts == KeyParts.Keys ? [cells[0], .. cells[2..]] : cells;
-        return _ttls.HasLeases ? [.. shown, ttl] : shown;
-    }
+    private T[] Shown<T>(T[] cells, T ttl) =>
+        _ttls.AddTo(_parts == KeyParts.Keys ? [cells[0], .. cells[2..]] : cells, ttl);
 
     private string Text(Bytes bytes) => _isHex ? HexText.Of(bytes.Span) : $"{bytes}";
 }

@@ -66,6 +66,11 @@ internal sealed class KeyArguments(ByteNotation notation)
     public static long? LimitOf(ParseResult parsed, Argument<string?> argument) =>
         parsed.GetValue(argument) is { } text && TryReadLimit(text, out var limit) ? limit : null;
 
+    /// <summary>The bytes of a typed word.</summary>
+    /// <exception cref="CommandException">It is not in the shell's notation.</exception>
+    public byte[] Decode(string word) =>
+        notation.Read(word, out var bytes) is { } fault ? throw CommandException.Usage(fault) : bytes;
+
     /// <summary>An argument's bytes; null if it was omitted.</summary>
     public byte[]? Find(ParseResult parsed, Argument<string?> argument) =>
         parsed.GetValue(argument) is { } word && notation.Read(word, out var bytes) is null ? bytes : null;

@@ -21,7 +21,8 @@ internal sealed class KeysCommand : ReplCommand
     public override string Details =>
         """
         Lists all keys, or those that start with KEY. If KEY contains *, it is a
-        pattern for the whole key, in which * matches any text.
+        pattern for the whole key. As in Redis, and unlike in `get --match`, this *
+        matches any text, including slashes.
         """;
 
     /// <inheritdoc/>

@@ -1,29 +1,40 @@
 using System.CommandLine;
-using System.Runtime.CompilerServices;
+using Quorate.Cli.Ctl.Keys;
+using Quorate.Cli.Ctl.Printing;
 using Quorate.Cli.Errors;
-using Quorate.Cli.Parsing;
+using Quorate.Cli.Platform;
 using Quorate.Client;
+using Shared;
 
 namespace Quorate.Cli.Shell.Commands;
 
 /// <summary><c>kvget [-n] [-s] [-range] KEY [MAXKEY] [LIMIT]</c></summary>
-internal sealed class KvGetCommand : ReplCommand
+internal sealed class KvGetCommand : KeyCommand
 {
-    private readonly Option<bool> _keysOnly = KeyArguments.Flag("-n", "print only keys");
-    private readonly Option<bool> _asText = KeyArguments.Flag("-s", "print quoted text instead of hexadecimal");
-    private readonly Option<bool> _counter = KeyArguments.Flag("--counter", "print a counter of `incr` as a number");
-    private readonly Option<bool> _weak = KeyArguments.Weak();
-    private readonly Option<HistoryPoint?> _at = PointOption.Create("--at", "read at a past revision, time or age");
-    private readonly Argument<string?> _limit = KeyArguments.Limit();
-    private readonly KeySelection _keys;
+    private static readonly string[] TransactionOptions =
+    [
+        "-n", "-s", "--counter", "--weak", .. KeySelection.Options, MatchOption.Name, "--limit", "--keys-only",
+        "--count-only", "--print-value-only", "--raw", "--fail-missing",
+    ];
 
-    public KvGetCommand(KeyArguments keys)
+    private readonly Option<bool> _keysOnly = KeyArguments.Flag("-n", "Print only the keys of a range.");
+    private readonly Option<bool> _asText = KeyArguments.Flag("-s", "Print quoted text instead of hexadecimal.");
+    private readonly Option<bool> _counter = KeyArguments.Flag("--counter", "Print a counter of `incr` as a number.");
+    private readonly Option<bool> _weak = KeyArguments.Weak();
+    private readonly Argument<string?> _limit = KeyArguments.Limit();
+    private readonly GetArguments _arguments;
+
+    public KvGetCommand(KeyArguments keys, CliContext context)
+        : base(context)
     {
-        _keys = new KeySelection(keys);
-        Syntax = _keys.AddTo(
-            new Command("kvget", "Read a key, or a range of keys.") { _keysOnly, _asText, _counter, _weak, _limit });
-        Syntax.Options.Add(_at);
-        Syntax.Aliases.Add("get");
+        _arguments = new GetArguments(new KeySelection(keys));
+        var syntax = new Command("kvget", "Read a key, or a range of keys.")
+        {
+            _keysOnly, _asText, _counter, _weak, _limit,
+        };
+        syntax.Aliases.Add(GetCommand.Name);
+        _arguments.AddTo(syntax, Formats);
+        Syntax = WithFormats(syntax);
     }
 
     /// <inheritdoc/>
@@ -33,77 +44,96 @@ internal sealed class KvGetCommand : ReplCommand
     public override string Details => "Prints the value, or null if KEY does not exist. LIMIT caps a range.";
 
     /// <inheritdoc/>
-    public override string Examples => "kvget 1234\nkvget -s -range \"users/\"";
-
-    /// <inheritdoc/>
-    public override bool TakesBytes => true;
-
-    /// <inheritdoc/>
-    public override bool JoinsTransaction => true;
-
-    /// <inheritdoc/>
-    public override IEnumerable<string> ArgumentsOf(IReadOnlyList<ReplWord> words) =>
-        words.Select((word, i) => i > 0 && words[i - 1].Typed == _at.Name ? word.Text : word.Typed);
+    public override string Examples => "kvget 1234\nkvget -s -range \"users/\"\nget --match \"users/*/name\"";
 
     /// <inheritdoc/>
     public override async Task RunAsync(ParseResult parsed, ReplSession session, CancellationToken cancellationToken)
     {
-        var open = session.Transactions.FindOpen();
-        var reader = parsed.GetValue(_weak) ? open?.Weak : open;
-        if (_keys.IsRange(parsed))
+        var request = _arguments.Read(parsed);
+        var printer = CreatePrinter(parsed, session, isOneKey: request is { Get.Keys.IsOneKey: true, Pattern: null });
+        var limit = KeyArguments.LimitOf(parsed, _limit);
+        if (limit == 0)
         {
-            await PrintRangeAsync(parsed, session, reader, cancellationToken);
+            // Unlike --limit 0, a LIMIT of 0 selects nothing.
+            printer.EndKeys(count: 0, more: false);
             return;
         }
 
-        var key = _keys.Read(parsed).Key;
-        var found = await session.Call.AskAsync(
-            async client => parsed.GetValue(_at) is { } at
-                ? await ScanAtAsync(client, key, at, cancellationToken).FirstOrDefaultAsync(cancellationToken)
-                : reader is null ? (await client.Kv.GetAsync(key, cancellationToken: cancellationToken)).First
-                : await reader.GetAsync(key, cancellationToken),
-            cancellationToken);
-        session.Out.WriteLine(
-            parsed.GetValue(_counter) ? $"{Counter.Decode(found)}"
-            : found is null ? "null"
-            : session.Notation.Write(found.Value.ToArray(), parsed.GetValue(_asText)));
-    }
-
-    private async Task PrintRangeAsync(
-        ParseResult parsed, ReplSession session, ITransactionReader? reader, CancellationToken cancellationToken)
-    {
-        if (parsed.GetValue(_counter))
+        var options = request.Get.Options!;
+        options = options with { Limit = limit ?? options.Limit, KeysOnly = printer.Parts == KeyParts.Keys };
+        request = request with { Get = request.Get with { Options = options } };
+        var found = 0L;
+        if (request.Point is null && FindTransaction(parsed, session, TransactionOptions) is { } open)
         {
-            throw new CommandException("--counter cannot be used with a range");
+            var reader = parsed.GetValue(_weak) ? open.Weak : open;
+            found = await ReadInTransactionAsync(session, reader, request, printer, cancellationToken);
+        }
+        else
+        {
+            await PrintAsync(parsed, session, printer, async (call, chosen) =>
+            {
+                found = await request.RunAsync(call, chosen, cancellationToken);
+                await (found == 0 ? request.ReportMissingAsync(call, cancellationToken) : Task.CompletedTask);
+            });
         }
 
-        var (keys, keysOnly) = (_keys.Read(parsed), parsed.GetValue(_keysOnly));
-        var printer = new RangePrinter(session, parsed.GetValue(_asText), keysOnly);
-        if (KeyArguments.LimitOf(parsed, _limit) is var limit and not 0)
+        if (found == 0 && _arguments.FailsIfMissing(parsed))
         {
-            var pairs = session.Call.StreamAsync(
-                client => parsed.GetValue(_at) is { } at
-                    ? ScanAtAsync(client, keys, at, cancellationToken).TakeWhile((_, i) => limit is null || i < limit)
-                    : reader?.ScanAsync(keys, new() { Limit = limit ?? 0, KeysOnly = keysOnly }, cancellationToken)
-                    ?? client.Kv.ScanAsync(keys, new() { Limit = limit ?? 0, KeysOnly = keysOnly }, cancellationToken),
-                cancellationToken);
-            await foreach (var pair in pairs)
+            throw new CommandException("no key was found") { Code = "not_found" };
+        }
+    }
+
+    private static async Task<long> ReadInTransactionAsync(
+        ReplSession session, ITransactionReader reader, GetRequest request, NotationPrinter printer,
+        CancellationToken cancellationToken)
+    {
+        var (keys, options, pattern) = (request.Get.Keys, request.Get.Options!, request.Pattern);
+        var limit = options.CountOnly ? 0 : options.Limit;
+        var scan = new ScanOptions { Limit = pattern is null ? limit : 0, KeysOnly = options.KeysOnly };
+        var count = 0L;
+        await foreach (var pair in session.Call.StreamAsync(_ => Read(), cancellationToken))
+        {
+            printer.PrintKeys([pair]);
+            count++;
+        }
+
+        printer.EndKeys(count, more: false);
+        return count;
+
+        IAsyncEnumerable<KeyValue> Read()
+        {
+            if (pattern is null)
             {
-                printer.Print(pair);
+                return keys.IsOneKey ? ReadOneAsync() : reader.ScanAsync(keys, scan, cancellationToken);
+            }
+
+            var (first, end) = KeyBounds.RangeOf(pattern);
+            return reader.ScanAsync(new KeyRange(first, end), scan, cancellationToken)
+                .Where(pair => pattern.Matches(pair.Key.Span)).TakeWhile((_, i) => limit <= 0 || i < limit);
+        }
+
+        async IAsyncEnumerable<KeyValue> ReadOneAsync()
+        {
+            if (await reader.GetAsync(keys.Key, cancellationToken) is { } pair)
+            {
+                yield return pair;
             }
         }
-
-        printer.End();
     }
 
-    private static async IAsyncEnumerable<KeyValue> ScanAtAsync(
-        IQuorateClient client, KeyRange keys, HistoryPoint at,
-        [EnumeratorCancellation] CancellationToken cancellationToken)
+    private NotationPrinter CreatePrinter(ParseResult parsed, ReplSession session, bool isOneKey)
     {
-        var past = await client.History.GetAtAsync(keys, at, cancellationToken: cancellationToken);
-        await foreach (var pair in past.KeyValues)
+        var parts = parsed.GetValue(_keysOnly) && !isOneKey ? KeyParts.Keys : _arguments.PartsOf(parsed);
+        if (parsed.GetValue(_counter) && (!isOneKey || parts == KeyParts.Keys))
         {
-            yield return pair;
+            throw new CommandException("--counter cannot be used with a range or --keys-only");
         }
+
+        return new NotationPrinter(session, parts)
+        {
+            IsOneKey = isOneKey,
+            AsText = parsed.GetValue(_asText),
+            IsCounter = parsed.GetValue(_counter),
+        };
     }
 }

@@ -1,31 +1,33 @@
 using System.CommandLine;
-using Quorate.Cli.Ctl.Leases;
-using Quorate.Cli.Errors;
-using Quorate.Cli.Parsing;
-using Quorate.Client;
+using Quorate.Cli.Ctl.Keys;
+using Quorate.Cli.Platform;
 
 namespace Quorate.Cli.Shell.Commands;
 
 /// <summary><c>kvput KEY VALUE</c></summary>
-internal sealed class KvPutCommand : ReplCommand
+internal sealed class KvPutCommand : KeyCommand
 {
-    private readonly Option<LeaseId> _lease = LeaseIdText.Option("--lease", "attach the key to this lease");
-    private readonly Option<long> _ttl = Duration.TtlOption("--ttl", "delete the key after this time, such as 30s");
-    private readonly KeyArguments _arguments;
+    private readonly KeyArguments _keys;
     private readonly Argument<string?> _key;
-    private readonly Argument<string?> _value;
+    private readonly PutArguments _arguments;
 
-    public KvPutCommand(KeyArguments keys)
+    public KvPutCommand(KeyArguments keys, CliContext context)
+        : base(context)
     {
-        (_arguments, _key, _value) = (keys, keys.Bytes("KEY"), keys.Bytes("VALUE"));
-        Syntax = new Command("kvput", "Write a key.") { _lease, _ttl, _key, _value };
-        Syntax.Aliases.Add("put");
-        Syntax.Aliases.Add("set");
+        (_keys, _key) = (keys, keys.Bytes("KEY"));
+        var value = keys.Bytes("VALUE", isOptional: true);
+        _arguments = new PutArguments(new WriteOptions(_key, value, keys.Decode));
+        var syntax = new Command("kvput", "Write a key.") { Aliases = { PutCommand.Name, "set" } };
+        _arguments.AddTo(syntax);
+        Syntax = WithFormats(syntax);
+
+        // -w and -o are values here.
+        Syntax.Options.Single(static option => option.Name == "--write-out").Aliases.Clear();
         Syntax.Validators.Add(result =>
         {
-            if (result.GetResult(_ttl) is not null && result.GetResult(_lease) is not null)
+            if (result.GetResult(value) is not { Tokens.Count: > 0 } && !result.GetValue<bool>("--ignore-value"))
             {
-                result.AddError("--ttl and --lease cannot be used together");
+                result.AddError("VALUE is missing");
             }
         });
     }
@@ -40,49 +42,32 @@ internal sealed class KvPutCommand : ReplCommand
     public override string Examples => "kvput 1234 5678\nput \"greeting\" \"hello world\"";
 
     /// <inheritdoc/>
-    public override bool TakesBytes => true;
-
-    /// <inheritdoc/>
-    public override bool JoinsTransaction => true;
-
-    /// <inheritdoc/>
     public override bool Changes(ParseResult parsed) => true;
 
     /// <inheritdoc/>
     public override async Task RunAsync(ParseResult parsed, ReplSession session, CancellationToken cancellationToken)
     {
-        var (key, value) = (_arguments.One(parsed, _key), _arguments.Find(parsed, _value) ?? []);
-        var open = session.Transactions.FindOpen();
-        TimeSpan? ttl = parsed.GetResult(_ttl) is null ? null : TimeSpan.FromSeconds(parsed.GetValue(_ttl));
-        if (ttl == TimeSpan.Zero)
+        var key = _keys.One(parsed, _key);
+        var request = _arguments.Read(parsed, input: null);
+        if (FindTransaction(parsed, session, "--lease", "--ttl") is not { } open)
         {
-            throw new CommandException("--ttl must be at least 1s");
-        }
-
-        if (ttl is null)
-        {
-            await PutAsync(parsed.GetValue(_lease));
+            await PrintAsync(
+                parsed, session, new NotationPrinter(session),
+                async (call, printer) => printer.Print(await request.RunAsync(call, cancellationToken)));
             return;
         }
 
-        var granted = await TtlLeases.WriteAsync(session.Call, ttl.Value, PutAsync, cancellationToken);
-        if (open is not null)
-        {
-            session.Transactions.Leases.Add(granted);
-        }
-
-        async Task<LeaseId> PutAsync(LeaseId lease)
-        {
-            if (open is not null)
+        var lease = await request.WithLeaseAsync(
+            session.Call,
+            put =>
             {
-                open.Put(key, value, lease);
-                return lease;
-            }
-
-            var how = new PutOptions { Lease = lease };
-            await session.Call.AskAsync(
-                client => client.Kv.PutAsync(key, value, how, cancellationToken), cancellationToken);
-            return lease;
+                open.Put(key, put.Value, put.Options!.Lease);
+                return Task.FromResult(put.Options.Lease);
+            },
+            cancellationToken);
+        if (request.TimeToLive is not null)
+        {
+            session.Transactions.Leases.Add(lease);
         }
     }
 }

@@ -1,16 +1,28 @@
 using System.CommandLine;
 using Quorate.Cli.Ctl.History;
+using Quorate.Cli.Ctl.Keys;
+using Quorate.Cli.Platform;
 
 namespace Quorate.Cli.Shell.Commands;
 
 /// <summary><c>kvremove [-range] KEY [MAXKEY]</c></summary>
-internal sealed class KvRemoveCommand(KeyArguments keys) : ReplCommand
+internal sealed class KvRemoveCommand : KeyCommand
 {
-    private readonly KeySelection _keys = new(keys);
+    private readonly DeletionOptions _deletes;
+    private readonly Option<bool> _yes = ConfirmationPrompt.Yes();
+
+    public KvRemoveCommand(KeyArguments keys, CliContext context)
+        : base(context)
+    {
+        _deletes = new DeletionOptions(new KeySelection(keys));
+        var syntax = new Command("kvremove", "Delete a key, or a range of keys.") { Aliases = { DelCommand.Name } };
+        _deletes.AddTo(syntax);
+        syntax.Options.Add(_yes);
+        Syntax = WithFormats(syntax);
+    }
 
     /// <inheritdoc/>
-    public override Command Syntax =>
-        field ??= _keys.AddTo(new("kvremove", "Delete a key, or a range of keys.") { Aliases = { "del" } });
+    public override Command Syntax { get; }
 
     /// <inheritdoc/>
     public override string Details =>
@@ -24,27 +36,23 @@ internal sealed class KvRemoveCommand(KeyArguments keys) : ReplCommand
     public override string Examples => "kvremove 1234\ndel -range \"tmp/\"";
 
     /// <inheritdoc/>
-    public override bool TakesBytes => true;
-
-    /// <inheritdoc/>
-    public override bool JoinsTransaction => true;
-
-    /// <inheritdoc/>
     public override bool Changes(ParseResult parsed) => true;
 
     /// <inheritdoc/>
     public override async Task RunAsync(ParseResult parsed, ReplSession session, CancellationToken cancellationToken)
     {
-        var removed = _keys.Read(parsed);
+        var delete = _deletes.Read(parsed);
+        var open = FindTransaction(parsed, session, [.. KeySelection.Options, _yes.Name]);
         await SharedKeyCommand.PromptOf(session)
-            .ConfirmRangeAsync(session.Call, removed, isConfirmed: false, cancellationToken);
-        if (session.Transactions.FindOpen() is { } open)
+            .ConfirmRangeAsync(session.Call, delete.Keys, parsed.GetValue(_yes), cancellationToken);
+        if (open is not null)
         {
-            open.Remove(removed);
+            open.Remove(delete.Keys);
             return;
         }
 
-        await session.Call.AskAsync(
-            client => client.Kv.DeleteAsync(removed, cancellationToken: cancellationToken), cancellationToken);
+        await PrintAsync(
+            parsed, session, new NotationPrinter(session),
+            async (call, printer) => printer.Print(await DelCommand.RunAsync(call, delete, cancellationToken)));
     }
 }

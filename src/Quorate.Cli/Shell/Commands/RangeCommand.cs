@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Quorate.Cli.Ctl.Printing;
 using Quorate.Cli.Parsing;
 using Quorate.Cli.Terminal;
 using Quorate.Cli.Text;
@@ -64,17 +65,21 @@ internal sealed class RangeCommand(KeyArguments keys) : ReplCommand
         };
         var reader = parsed.GetValue(_weak) ? transaction.Weak : transaction;
         var pairs = reader.ScanAsync(keys.Range(parsed, _key, _maxKey), options, cancellationToken);
+        var ttls = new RemainingTtls(session.Call);
         var count = 0L;
         await foreach (var part in pairs.Chunk(TableRows))
         {
-            TableRow[] rows = [.. part.Select(pair => new TableRow(Shown(CellsOf(pair, session.Notation))))];
-            session.Call.Print(Shown(Columns), rows, withTitles: count == 0);
+            var hadTtls = ttls.HasLeases;
+            await ttls.LookUpAsync(part, cancellationToken);
+            var rows = part.Select(pair => new TableRow(Shown(CellsOf(pair, session.Notation), ttls.CellOf(pair))));
+            var withTitles = count == 0 || ttls.HasLeases != hadTtls;
+            session.Call.Print(Shown(Columns, RemainingTtls.Column), [.. rows], withTitles);
             count += part.Length;
         }
 
         session.PrintLine($"{Plural.Of(count, "key")} at revision {transaction.Basis?.Revision}", LineStyle.Dim);
 
-        T[] Shown<T>(T[] cells) => options.KeysOnly ? [cells[0], .. cells[2..]] : cells;
+        T[] Shown<T>(T[] cells, T ttl) => ttls.AddTo(options.KeysOnly ? [cells[0], .. cells[2..]] : cells, ttl);
     }
 
     private static string[] CellsOf(KeyValue pair, ByteNotation notation) =>

@@ -77,7 +77,7 @@ internal sealed class SharedCommand(Command syntax, string examples, params stri
         ParseResult parsed, ReplSession session, CancellationToken cancellationToken)
     {
         var action = (ClientCommand)parsed.CommandResult.Command.Action!;
-        if (await action.RunAsync(parsed, session.Call.Options, cancellationToken) != ExitCodes.Ok)
+        if (await action.RunAsync(parsed, session.Call.Options, session.Notation, cancellationToken) != ExitCodes.Ok)
         {
             throw new CommandException($"{parsed.CommandResult.Command.Name} did not succeed at every endpoint");
         }

@@ -9,6 +9,9 @@ namespace Quorate.Cli.Shell.Commands;
 /// <summary>Runs a regular <c>quorate</c> command whose arguments are keys, typed in the shell's notation.</summary>
 internal class SharedKeyCommand(ReplSession shell, Command syntax, string examples, bool writes) : ReplCommand
 {
+    // The options whose value is a key.
+    private static readonly string[] KeyOptions = [EditFlags.Exclude, EditFlags.ExcludeKey];
+
     /// <inheritdoc/>
     public override Command Syntax { get; } = SharedCommand.WithoutConnection(syntax, shell.Call.Context);
 
@@ -45,7 +48,7 @@ internal class SharedKeyCommand(ReplSession shell, Command syntax, string exampl
         SharedKeyCommand Writing(Command command, string lines) => new(session, command, lines, writes: true);
     }
 
-    /// <summary>Decodes the keys, and moves them after <c>--</c> so that none is read as an option.</summary>
+    /// <summary>Decodes the keys. A quoted one that starts with a dash is not read as an option.</summary>
     public override IEnumerable<string> ArgumentsOf(IReadOnlyList<ReplWord> words)
     {
         if (PointOption.FindUnquoted(Syntax, words.Select(word => word.Typed)).FirstOrDefault() is { } unquoted)
@@ -56,31 +59,36 @@ internal class SharedKeyCommand(ReplSession shell, Command syntax, string exampl
         var (options, keys, isAfterOptions) = (new List<string>(), new List<string>(), false);
         foreach (var word in words)
         {
-            if (!isAfterOptions && word.Typed == "--")
+            if (isAfterOptions)
+            {
+                keys.Add(Decode(word.Typed));
+            }
+            else if (word.Typed == "--")
             {
                 isAfterOptions = true;
             }
-            else if (!isAfterOptions && options is [.., EditFlags.Exclude or EditFlags.ExcludeKey])
+            else if (options is [.., var last] && KeyOptions.Contains(last))
             {
                 options.Add(Decode(word.Typed));
             }
-            else if (!isAfterOptions
-                && word.Typed.Split('=', 2) is [(EditFlags.Exclude or EditFlags.ExcludeKey) and var flag, var key])
+            else if (word.Typed.Split('=', 2) is [var flag, var key] && KeyOptions.Contains(flag))
             {
                 options.AddRange(flag, Decode(key));
             }
-            else if (!isAfterOptions
-                && (word.Typed.StartsWith('-') || CompletionPosition.Behind(Syntax, options).Target is Option))
+            else if (IsOption(word.Typed) || CompletionPosition.Behind(Syntax, options).Target is Option)
             {
                 options.Add(word.Text);
             }
             else
             {
-                keys.Add(Decode(word.Typed));
+                // An unquoted dash stays visible, so that the parser can reject a mistyped option.
+                var hasDash = word.Typed.StartsWith('-') && shell.Notation == ByteNotation.Text;
+                keys.Add(hasDash ? word.Text : Decode(word.Typed));
             }
         }
 
-        return keys.Count == 0 ? options : [.. options, "--", .. keys];
+        // The keys go first, so that a switch does not take one such as "true" as its value.
+        return [.. keys, .. options];
     }
 
     /// <inheritdoc/>
@@ -93,7 +101,10 @@ internal class SharedKeyCommand(ReplSession shell, Command syntax, string exampl
             ? throw new CommandException($"{Syntax.Name} cannot run in a transaction; `commit` or `rollback` first")
             : SharedCommand.RunActionAsync(parsed, session, cancellationToken);
 
+    private bool IsOption(string word) => word.StartsWith("--", StringComparison.Ordinal)
+        || Syntax.Options.Any(option => option.Aliases.Contains(word.Split('=')[0]));
+
     private string Decode(string key) => shell.Notation.Read(key, out var bytes) is { } fault
         ? throw CommandException.Usage(fault)
-        : ArgumentBytes.ToWord(bytes);
+        : ArgumentBytes.ToKeyWord(bytes);
 }

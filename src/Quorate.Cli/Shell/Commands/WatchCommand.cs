@@ -1,18 +1,26 @@
 using System.CommandLine;
-using Quorate.Cli.Parsing;
+using Quorate.Cli.Ctl.Keys;
 
 namespace Quorate.Cli.Shell.Commands;
 
 /// <summary><c>watch [KEY] [MAXKEY]</c></summary>
-internal sealed class WatchCommand(KeyArguments keys) : ReplCommand
+internal sealed class WatchCommand : ReplCommand
 {
-    private readonly KeySelection _keys = new(keys, isOptional: true);
-    private readonly Option<long> _revision = NumberOption.Create("--rev", "start at this revision");
-    private readonly Option<bool> _once = KeyArguments.Flag("--once", "stop after the first change");
+    private readonly KeySelection _keys;
+    private readonly WatchArguments _arguments;
+    private readonly Option<bool> _once = KeyArguments.Flag("--once", "Stop after the first change.");
+
+    public WatchCommand(KeyArguments keys)
+    {
+        _keys = new KeySelection(keys, isOptional: true);
+        _arguments = new WatchArguments(_keys);
+        var syntax = new Command("watch", "Watch keys in the background.") { _once };
+        _arguments.AddBackgroundTo(syntax);
+        Syntax = KeyCommand.WithoutSwitchValues(syntax);
+    }
 
     /// <inheritdoc/>
-    public override Command Syntax =>
-        field ??= _keys.AddTo(new("watch", "Watch keys in the background.") { _revision, _once });
+    public override Command Syntax { get; }
 
     /// <inheritdoc/>
     public override string Details =>
@@ -25,20 +33,22 @@ internal sealed class WatchCommand(KeyArguments keys) : ReplCommand
     public override bool TakesBytes => true;
 
     /// <inheritdoc/>
+    public override IEnumerable<string> ArgumentsOf(IReadOnlyList<ReplWord> words) =>
+        KeyCommand.WordsFor(Syntax, words);
+
+    /// <inheritdoc/>
     public override async Task RunAsync(ParseResult parsed, ReplSession session, CancellationToken cancellationToken)
     {
-        if (parsed.CommandResult.Tokens.Count == 0 && !_keys.IsRange(parsed))
+        if (!_keys.AreGiven(parsed))
         {
-            var lines = session.Watches.Running
-                .Select(one => $"[watch {one.Number}] {session.Notation.WordOf(one.Keys)}");
+            var lines = session.Watches.Running.Select(one => $"[watch {one.Number}] {one.Keys}");
             session.Out.WriteLine(string.Join('\n', lines.DefaultIfEmpty("Nothing is watched")));
             return;
         }
 
-        var watched = _keys.Read(parsed);
-        var (number, first) = await session.Watches.StartAsync(
-            watched, parsed.GetValue(_revision), parsed.GetValue(_once), cancellationToken);
-        session.Out.WriteLine(
-            $"Watching {session.Notation.WordOf(watched)} from revision {first}; `unwatch {number}` stops it");
+        var order = _arguments.Read(parsed);
+        var keys = session.Notation.WordOf(order.Options.Match.IsEmpty ? order.Keys : order.Options.Match);
+        var (number, first) = await session.Watches.StartAsync(order, keys, parsed.GetValue(_once), cancellationToken);
+        session.Out.WriteLine($"Watching {keys} from revision {first}; `unwatch {number}` stops it");
     }
 }

@@ -1,0 +1,50 @@
+using System.Runtime.CompilerServices;
+using Quorate.Client;
+
+namespace Quorate.Cli.Ctl.Keys;
+
+/// <summary>The keys to watch, and the command to run for each change.</summary>
+internal sealed record WatchOrder(KeyRange Keys, WatchOptions Options, IReadOnlyList<string> Command)
+{
+    /// <summary>Whether the watch starts with the current values.</summary>
+    public bool WantsInitial { get; init; }
+
+    /// <summary>
+    /// Starts the watch, on the command line and in the shell. The end of the initial values comes with the deletes
+    /// that a restarted watch has missed.
+    /// </summary>
+    /// <param name="call">The command's connection.</param>
+    /// <param name="warn">Prints a warning at once.</param>
+    /// <param name="cancellationToken">Stops the watch.</param>
+    public async IAsyncEnumerable<WatchUpdate> RunAsync(
+        ClientCall call, Action<string> warn, [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        if (Keys.IsOneKey && call.Context.OutputIsTerminal
+            && KeyHints.SuggestPattern(call, WatchCommand.Name, Keys.Key) is { } advice)
+        {
+            warn($"watching only this exact key; {advice}");
+        }
+
+        var options = Options with { OnConnectionChanged = error => warn(DescribeConnection(error)) };
+        var deletes = WantsInitial ? new ResetDeletes() : null;
+        await foreach (var update in call.StreamAsync(Start, cancellationToken))
+        {
+            if (update.Kind == WatchUpdateKind.Reset)
+            {
+                warn(
+                    "the watch cannot resume, because the store was compacted or restored; starting over with the "
+                    + $"values at revision {update.Revision}, followed by a delete for each key that is gone");
+            }
+
+            yield return deletes is null ? update : update with { Events = deletes.EventsOf(update) };
+        }
+
+        IAsyncEnumerable<WatchUpdate> Start(IQuorateClient client) => WantsInitial
+            ? client.WatchWithInitialAsync(Keys, options, cancellationToken)
+            : client.Watch.WatchAsync(Keys, options, cancellationToken).Select(static response =>
+                new WatchUpdate(WatchUpdateKind.Changes, response.Header, response.Header.Revision, response.Events));
+    }
+
+    private static string DescribeConnection(QuorateException? error) =>
+        error is null ? "the watch has resumed" : $"the watch has no connection and keeps retrying: {error.Message}";
+}
