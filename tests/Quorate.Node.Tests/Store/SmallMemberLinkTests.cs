@@ -41,14 +41,19 @@ public sealed class SmallMemberLinkTests : IDisposable
         Restart(limitMiB: 184);
         Put(ValueBytes, totalBytes: 4 * UsualFileBytes);
 
-        // Each round has one value more than whole files, so the compaction's checkpoint visits every position.
+        // An idle member takes a checkpoint. Each round has one value more than whole files, so that happens at every
+        // position of a file.
         for (var round = 0; round < ValuesPerFile; round++)
         {
-            Run(_cluster, new CompactCommand());
-            var copiedBefore = SizesOf("*.seg").Sum();
-            Put(ValueBytes, totalBytes: ((4 * ValuesPerFile) + 1) * ValueBytes);
+            for (var pause = 0; pause < 2; pause++)
+            {
+                Put(ValueBytes, totalBytes: 2 * ValueBytes);
+                _cluster.Tick(Minute / 10);
+            }
 
-            Assert.InRange(SizesOf("*.seg").Sum() - copiedBefore, 0, 2 * ValuesPerFile * ValueBytes);
+            Put(ValueBytes, totalBytes: ((5 * ValuesPerFile) - 3) * ValueBytes);
+
+            Assert.InRange(SizesOf("*.seg")[^1], 0, ValueBytes / 2);
         }
     }
 
