@@ -156,11 +156,11 @@ internal sealed class ClientOptions
 
         command.Validators.Add(result =>
         {
-            if (result.GetValue(_json) && result.GetValue(_writeOut) is { } form and not "json")
+            if (result.GetValue(_json) && WriteOutOf(result) is { } form and not "json")
             {
                 result.AddError($"--json and --write-out {form} cannot be combined");
             }
-            else if (result.GetValue(_writeOut) == "fields" && !printsKeys && !HasFields)
+            else if (WriteOutOf(result) == "fields" && !printsKeys && !HasFields)
             {
                 result.AddError("this command does not support --write-out fields; use simple, json, table or wide");
             }
@@ -258,7 +258,11 @@ internal sealed class ClientOptions
 
     // Flags override environment variables.
     private string? NameOfForm(CommandResult result) =>
-        result.GetValue(_writeOut) ?? (result.GetValue(_json) ? "json" : _usualForm);
+        WriteOutOf(result) ?? (result.GetValue(_json) ? "json" : _usualForm);
+
+    // Validators run before the parser has reported an option without its value, and reading that value would throw.
+    private string? WriteOutOf(CommandResult result) =>
+        result.GetResult(_writeOut) is { Implicit: false, Tokens: [] } ? null : result.GetValue(_writeOut);
 
     private static void RejectInvalidEndpoints(OptionResult result)
     {

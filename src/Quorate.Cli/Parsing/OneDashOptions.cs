@@ -9,6 +9,9 @@ namespace Quorate.Cli.Parsing;
 /// </summary>
 internal static class OneDashOptions
 {
+    // Documents and chat programs replace one or two dashes with an en dash or an em dash.
+    private const string Dashes = "-\u2013\u2014";
+
     private static readonly string[] RangeEnds = ["RANGE_END", "MAXKEY"];
 
     // The arguments that are keys or names. A value, a file or a command may be any text.
@@ -31,7 +34,8 @@ internal static class OneDashOptions
     /// <summary>Returns an error for each word before <c>--</c> that is probably meant as an option.</summary>
     /// <param name="parsed">The parsed command.</param>
     /// <param name="known">The options of all commands.</param>
-    public static IEnumerable<string> Find(ParseResult parsed, IEnumerable<Option> known)
+    /// <param name="isQuoted">Whether a word was typed in quotes, which make it a key.</param>
+    public static IEnumerable<string> Find(ParseResult parsed, IEnumerable<Option> known, Func<string, bool>? isQuoted)
     {
         var command = parsed.CommandResult;
         Token[] beforeDashes = [.. parsed.Tokens.TakeWhile(static token => token.Type != TokenType.DoubleDash)];
@@ -41,12 +45,13 @@ internal static class OneDashOptions
         // A word without an argument is an error anyway, but that error should name the right spelling too.
         var others = parsed.UnmatchedTokens.Intersect(beforeDashes.Select(static token => token.Value))
             .Where(word => IsMistyped(word, isRange: false, known));
-        return keys.Concat(others).Select(word => Explain(word, command.Command));
+        return keys.Where(key => isQuoted?.Invoke(key) != true).Concat(others)
+            .Select(word => Explain(word, command.Command));
     }
 
     private static bool IsMistyped(string word, bool isRange, IEnumerable<Option> known)
     {
-        if (word is not ['-', var first, ..] || !char.IsAsciiLetter(first))
+        if (word is not [var dash, var first, ..] || !Dashes.Contains(dash) || !char.IsAsciiLetter(first))
         {
             return false;
         }

@@ -13,8 +13,9 @@ internal static class UsageErrors
     /// <param name="parsed">The result of parsing.</param>
     /// <param name="args">The words that were parsed.</param>
     /// <param name="others">The other commands, if they share no root with the parsed one.</param>
+    /// <param name="isQuoted">Whether a word had quotes that were removed before parsing.</param>
     public static (CommandResult At, IReadOnlyList<string> Faults) Of(
-        ParseResult parsed, string[] args, IEnumerable<Command>? others = null)
+        ParseResult parsed, string[] args, IEnumerable<Command>? others = null, Func<string, bool>? isQuoted = null)
     {
         // Check this first, because after a mistyped command every option is unknown.
         if (FindCommandFault(parsed, args) is { } fault)
@@ -25,7 +26,7 @@ internal static class UsageErrors
         // The parser treats a mistyped option as a positional argument, and then blames the next word.
         List<string> wrongOptions = [.. UnknownOptions(parsed, args), .. WrongSwitches(parsed, args)];
         var commands = (others ?? []).Prepend(parsed.RootCommandResult.Command);
-        wrongOptions.AddRange(OneDashOptions.Find(parsed, commands.SelectMany(OptionsBelow)));
+        wrongOptions.AddRange(OneDashOptions.Find(parsed, commands.SelectMany(OptionsBelow), isQuoted));
         wrongOptions.AddRange(PointOption.FindUnquoted(parsed.CommandResult.Command, args));
         return (parsed.CommandResult, wrongOptions.Count > 0
             ? wrongOptions

@@ -1,5 +1,16 @@
 namespace Quorate.Mvcc;
 
+/// <summary>How much the puts of an edit add to the store's size, and to its memory.</summary>
+internal readonly record struct EditGrowth(long Bytes, long MemoryBytes)
+{
+    // Deletes do not count, so that a write that has filled the store can be undone.
+    public EditGrowth Add(VersionPair write, bool areValuesInMemory) => write.After is not { ValueLength: var length }
+        ? this
+        : new(
+            Bytes + Record.CostOf(write.Key.Length, length),
+            MemoryBytes + Record.CostOf(write.Key.Length, areValuesInMemory ? length : 0));
+}
+
 /// <summary>
 /// The keys of one part of an edit that is too large for one commit. Parts follow each other in key order, and those
 /// of a copy in the order of its source.
@@ -35,6 +46,9 @@ internal sealed class EditPart
     /// <summary>The revision that the first part resolved its point to; null in the first part.</summary>
     public long? Target => _cursor?.From;
 
+    /// <summary>The growth of the earlier parts that have been planned, but not written.</summary>
+    public EditGrowth Unwritten => _cursor is { } cursor && !_isPreviewed ? new(cursor.To, cursor.State) : default;
+
     /// <summary>The key at which the next part starts; empty in the last part.</summary>
     public ReadOnlyMemory<byte> End { get; private set; }
 
@@ -51,9 +65,10 @@ internal sealed class EditPart
     }
 
     /// <summary>Returns the cursor of the part after a previewed one; empty if that was the last.</summary>
-    public static byte[] CursorAfter(KeyEdit edit, ReadOnlyMemory<byte> preview) =>
+    public static byte[] CursorAfter(KeyEdit edit, ReadOnlyMemory<byte> preview, EditGrowth unwritten = default) =>
         HistoryToken.Read(preview, edit.Identify()) is { Key.IsEmpty: false } token
-            ? new HistoryToken(token.From, To: 0, State: 0, token.Key).ToBytes(IdentifyWhole(edit))
+            ? new HistoryToken(token.From, unwritten.Bytes, unwritten.MemoryBytes, token.Key)
+                .ToBytes(IdentifyWhole(edit))
             : [];
 
     /// <summary>The ranges of an edit's keys that this part may cover.</summary>

@@ -75,6 +75,14 @@ internal sealed class EditPlan
     /// <summary>The size of the commit; see <see cref="TransactionLimits.SizeOf"/>.</summary>
     public long Bytes { get; private set; }
 
+    /// <summary>
+    /// The growth of this part and of the unwritten ones before it. It is zero for the last part and for a whole edit,
+    /// after which no history is needed.
+    /// </summary>
+    public EditGrowth Growth => _part is { End.IsEmpty: false }
+        ? Changes.Pairs.Aggregate(_part.Unwritten, (sum, write) => sum.Add(write, _view.Root.Segments is null))
+        : default;
+
     /// <summary>Recognizes keys that a program owns although they have no lease.</summary>
     private Func<ReadOnlySpan<byte>, bool>? IsMembership { get; init; }
 
@@ -226,11 +234,11 @@ internal sealed class EditPlan
         }
 
         // A revision lists its changes in the order of their writes, but parts need them in key order.
-        return PlanUntilFault(LatestIn(scope.Keys), latest =>
+        return PlanUntilFault(_part.Select(scope.Keys).SelectMany(_history.ShownKeys), latest =>
         {
             var visits = 0L;
             var change = ChangeSource.Rewind(latest, Resolved, ref visits);
-            return change?.Revision == Resolved && _view.Shows(latest.Key) ? UndoChange(change.Value) : null;
+            return change?.Revision == Resolved ? UndoChange(change.Value) : null;
         });
     }
 

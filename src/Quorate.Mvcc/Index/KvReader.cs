@@ -22,6 +22,9 @@ internal readonly unsafe struct KvReader(
     /// <summary>The segments that hold the values; null if the values are inline in the records.</summary>
     public SegmentSet? Segments => segments;
 
+    /// <summary>Returns a reader of all keys. The caller must hide those outside the scope.</summary>
+    public KvReader WithoutScope() => new(index, root, segments, scope: null, endRevision, endSubRevision);
+
     /// <summary>Returns a reader of the same state that hides every change after the given position.</summary>
     public KvReader At(ReadPosition position) =>
         new(index, root, segments, scope, position.Base.Value + 1, position.Changes);

@@ -52,6 +52,14 @@ internal readonly struct HistoryReader(ReadView view)
     /// <inheritdoc cref="KeptKeys.In"/>
     public IEnumerable<KeptVersion> Keys(KeySpan range) => _keys.In(range);
 
+    /// <summary>Like <see cref="Keys"/>, but skips the keys outside the view's scope instead of throwing.</summary>
+    public IEnumerable<KeptVersion> ShownKeys(KeySpan range)
+    {
+        var shown = view;
+        var all = new KeptKeys(view.Reader.WithoutScope(), view.Root.Floors) { Root = view.Root };
+        return all.In(range).Where(latest => shown.Shows(latest.Key));
+    }
+
     /// <summary>
     /// The changes before the given revision and sub-revision, newest first, back to revision <paramref name="from"/>.
     /// </summary>

@@ -72,7 +72,7 @@ internal sealed class ServiceLayer : IDisposable
         Leases = new LeaseCalls(member, Kv, Limits, (long)Math.Ceiling(1.5 * settings.ElectionTimeout.TotalSeconds));
         Browse = new BrowseCalls(member, Kv);
         History = new HistoryCalls(member, Kv, time);
-        Edits = new EditCalls(Kv, History);
+        Edits = new EditCalls(member, Kv, History);
         Watches = new WatchCalls(member, Authorizer, Limits, values, time, _stopping.Token);
         Transactions = new TransactionCalls(member, Authorizer, Kv, attempts, commands, time);
         var unusedLeases = new UnusedLeases(Kv, UsualTimeout, time, Supervisor, _stopping.Token);

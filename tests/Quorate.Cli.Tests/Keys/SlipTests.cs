@@ -30,6 +30,7 @@ public sealed class SlipTests(RealNode node) : IClassFixture<RealNode>, IAsyncLi
     [InlineData("del -xyz --from-key", "'-xyz'")]
     [InlineData("del -xyz --range-end config/", "'-xyz'")]
     [InlineData("del -x", "'-x'")]
+    [InlineData("del config/ \u2013prefix", "did you mean '--prefix'?")]
     [InlineData("get -keys-only", "did you mean '--keys-only'?")]
     [InlineData("put -cas green", "did you mean '--if-revision'?")]
     [InlineData("put app/color red -ttl 30s", "did you mean '--ttl'?")]
@@ -73,6 +74,8 @@ public sealed class SlipTests(RealNode node) : IClassFixture<RealNode>, IAsyncLi
 
         var shell = await node.RunScriptAsync("put \"-x\" -w\nmv \"-x\" -9\nget -9\nget -- -r");
 
+        Assert.Equal(0, (await node.RunWithAsync("\nput \"-name\" 1\n", "txn")).ExitCode);
+        Assert.Equal("1\n", (await RunAsync("del -- -name")).Out);
         Assert.EndsWith("\"-w\"\n\"-5\"\n", shell.Out);
         Assert.Equal("-5\n-prefix\n-6\n-prefix\n-9\n-w\n-r\n-5\n", (await RunAsync("get - --prefix")).Out);
     }
@@ -135,6 +138,10 @@ public sealed class SlipTests(RealNode node) : IClassFixture<RealNode>, IAsyncLi
 
         Assert.Equal((0, ""), (run.ExitCode, run.Error));
     }
+
+    [Fact]
+    public async Task Format_without_a_value_is_a_usage_error_in_the_shell() =>
+        Assert.Contains("usage: ", (await node.RunScriptAsync("get key -w")).Error);
 
     [Fact]
     public async Task Lock_with_try_ignores_a_timeout_and_runs_its_command()

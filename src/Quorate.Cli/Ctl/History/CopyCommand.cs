@@ -27,7 +27,8 @@ internal static class CopyCommand
         var (dryRun, yes) = (EditCalls.DryRun(), ConfirmationPrompt.Yes());
         var inParts = EditInParts.CreateOption();
         var options = new ClientOptions(context, EditCalls.Timeout);
-        var command = new Command(isMove ? "mv" : "cp", $"{(isMove ? "Move" : "Copy")} a key or a prefix atomically.")
+        var summary = $"{(isMove ? "Move" : "Copy")} a key or a prefix, atomically by default.";
+        var command = new Command(isMove ? "mv" : "cp", summary)
         {
             source, destination, prefix, overwrite, dryRun, yes, inParts,
         };

@@ -19,6 +19,9 @@ namespace Quorate.Cli.Ctl.History;
 internal sealed class EditInParts(
     ClientCall call, ConfirmationPrompt prompt, EditOptions rules, Func<EditOptions, Task<EditAnswer>> send)
 {
+    // A member that does not know parts plans the whole edit, and rejects a large one with these words.
+    private const string AdviceOfOlderMembers = "do it in parts, with longer prefixes";
+
     private readonly DiffPrinter _printer = new(call);
 
     /// <summary>What the question calls the edit, such as "Revert".</summary>
@@ -33,8 +36,8 @@ internal sealed class EditInParts(
     /// <summary>Whether <c>--yes</c> was given.</summary>
     public required bool IsConfirmed { get; init; }
 
-    /// <summary>Whether the edit needs confirmation even if it fits in one revision.</summary>
-    public bool AlwaysAsks { get; init; }
+    /// <summary>Whether it is a revert, which reads the history and needs confirmation at any size.</summary>
+    public bool IsRevert { get; init; }
 
     /// <summary>Whether the edit's point is an age, which means another revision in each run.</summary>
     public bool HasAge { get; init; }
@@ -134,7 +137,7 @@ internal sealed class EditInParts(
                 + $"interrupted, {StepToContinue(plan)}");
         }
 
-        if (!IsConfirmed && (AlwaysAsks || !IsRequested))
+        if (!IsConfirmed && (IsRevert || !IsRequested))
         {
             var question = $"{plan.Preview.Counts}. {Verb} in {Plural.Of(plan.Revisions, "part")}?";
             await prompt.RequireAsync(call, question, cancellationToken);
@@ -181,14 +184,33 @@ internal sealed class EditInParts(
         return written;
 
         string DescribeStop(Exception error) =>
-            $"{written.Count} of {plan.Revisions} parts were written; {StepToContinue(plan)}. The next part failed: "
-            + error.Message;
+            $"{written.Count} of {plan.Revisions} parts were written{AdviseAfter(error, plan)}. The next part failed: "
+            + error.Message.Replace("; nothing was written", "");
     }
 
     // An election or a rate limit must not end an edit that may have been running for minutes.
-    private Task<EditAnswer> SendAsync(EditOptions part, CancellationToken cancellationToken) => Retry.RunAsync(
-        () => send(part with { InParts = true }), error => error.IsTransient ? call.Options.Timeout : TimeSpan.Zero,
-        cancellationToken);
+    private async Task<EditAnswer> SendAsync(EditOptions part, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await Retry.RunAsync(
+                () => send(part with { InParts = true }),
+                error => error.IsTransient ? call.Options.Timeout : TimeSpan.Zero, cancellationToken);
+        }
+        catch (QuorateException e) when (e.Message.Contains(AdviceOfOlderMembers))
+        {
+            throw new CommandException(
+                $"{e.Endpoint} runs an older version of Quorate, which cannot work in parts; upgrade it", e);
+        }
+    }
+
+    private string AdviseAfter(Exception error, PartsPlan plan) => (error as QuorateException)?.Reason switch
+    {
+        QuorateErrorReason.Compacted => "",
+        QuorateErrorReason.NoSpace when IsRevert =>
+            $"; add space without compacting, which would discard the other keys, and {StepToContinue(plan)}",
+        _ => $"; {StepToContinue(plan)}",
+    };
 
     private string StepToContinue(PartsPlan plan) =>
         $"run the command again{(HasAge ? $" with --to {plan.First!.ResolvedRevision}" : "")} to continue";

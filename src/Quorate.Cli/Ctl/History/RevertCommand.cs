@@ -51,7 +51,7 @@ internal sealed class RevertCommand(ConfirmationPrompt prompt)
             Relation = RelationOf(parsed),
             IsRequested = parsed.GetValue(_inParts),
             IsConfirmed = parsed.GetValue(_yes),
-            AlwaysAsks = true,
+            IsRevert = true,
             HasAge = parsed.GetValue(_to) is { Age: not null },
         };
         await edit.RunAsync(

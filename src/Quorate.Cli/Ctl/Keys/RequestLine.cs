@@ -33,7 +33,8 @@ internal sealed class RequestLine
         var command = _line.Subcommands.FirstOrDefault(known => known.Name == words[0]);
         string[] args = command is null ? [.. words] : [.. ClientArguments.SettleSwitches(words, command)];
         var parsed = _line.Parse(args, CommandParser.Configuration);
-        var (_, faults) = UsageErrors.Of(parsed, args);
+        var (_, faults) = UsageErrors.Of(
+            parsed, args, isQuoted: word => line.Contains($"\"{word}\"") || line.Contains($"'{word}'"));
         return faults.Count > 0 ? throw CommandException.Usage(string.Join("; ", faults))
             : parsed.CommandResult.Command.Name switch
             {

@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using Quorate.Mvcc;
+using Quorate.Node;
 
 namespace Quorate.Server.Services;
 
@@ -25,6 +26,9 @@ internal sealed record EditResult(
 
     /// <summary>For a part, the cursor of the next one, which is empty after the last.</summary>
     public byte[]? Cursor { get; init; }
+
+    /// <inheritdoc cref="EditPlan.Growth"/>
+    public EditGrowth Growth { get; init; }
 }
 
 /// <summary>
@@ -36,7 +40,7 @@ internal sealed record EditResult(
 /// class detects duplicates itself: the commit's request id is a hash of the caller's request id and the edit, and each
 /// attempt looks for a stored result under that id before it plans.
 /// </remarks>
-internal sealed class EditCalls(KvCalls kv, HistoryCalls history)
+internal sealed class EditCalls(IHostedMember member, KvCalls kv, HistoryCalls history)
 {
     private const int AttemptsMax = 16;
 
@@ -73,7 +77,8 @@ internal sealed class EditCalls(KvCalls kv, HistoryCalls history)
             return error;
         }
 
-        var cursor = EditPart.CursorAfter(edit, preview.IsEmpty ? part.Preview : preview);
+        var cursor = EditPart.CursorAfter(
+            edit, preview.IsEmpty ? part.Preview : preview, isDryRun ? part.Growth : default);
         if (!isDryRun && cursor is [])
         {
             await new EditPin(kv, edit, part.Resolved.Revision, options).ReleaseAsync();
@@ -185,6 +190,7 @@ internal sealed class EditCalls(KvCalls kv, HistoryCalls history)
                 .. plan.Warnings.Select(HistoryFailures.Describe),
             ],
             Resolved = (plan.Resolved, plan.ResolvedMs),
+            Growth = plan.Growth,
         };
     }
 
@@ -229,6 +235,12 @@ internal sealed class EditCalls(KvCalls kv, HistoryCalls history)
             && Authorizer.Check(options.Caller, Privilege.Run(outline), view) is { } denial)
         {
             return denial;
+        }
+
+        if (plan.Growth is { Bytes: > 0 } growth && EditPin.NeededBy(edit, plan.Resolved) is { } needed
+            && EditSpace.Check(member.Status, growth, needed) is { } shortage)
+        {
+            return shortage;
         }
 
         // Estimate the memory needed. The commit counts twice, because it exists both as objects and as bytes.

@@ -14,8 +14,10 @@ internal sealed class EditPin(KvCalls kv, KeyEdit edit, long resolvedRevision, C
 
     private readonly CallOptions _options = options with { RequestId = default };
 
-    // Null for an edit that needs no pin.
-    private Revision? Needed => edit switch
+    private Revision? Needed => NeededBy(edit, resolvedRevision);
+
+    /// <summary>The oldest revision that the later parts of an edit read; null if they need no history.</summary>
+    public static Revision? NeededBy(KeyEdit edit, long resolvedRevision) => edit switch
     {
         { Cursor: null } => null,
         KeyEdit.Revert => new Revision(resolvedRevision),
