@@ -13,8 +13,8 @@ public sealed class ServerLayersTests
     // The server's folders grouped by layer, lowest layer first.
     private static readonly string[][] Layers =
     [
-        ["Results", "Diagnostics", "Backup"],
-        ["Resources"],
+        ["Results", "Diagnostics", "Wire"],
+        ["Resources", "Backup"],
         ["Options"],
         ["Transport"],
         ["Auth"],

@@ -5,6 +5,9 @@ namespace Quorate.Storage.Tests;
 /// <summary>Reading and writing bbolt files. Quorate.Compat.Tests checks their compatibility with real etcd.</summary>
 public sealed class BoltTests
 {
+    // An entry with such a value fills a leaf.
+    private const int LeafValueBytes = 65_000;
+
     [Theory]
     [InlineData(0, 0)]
     [InlineData(1, 0)]
@@ -25,17 +28,41 @@ public sealed class BoltTests
         Assert.Equal(entries.Select(Text), reader.Buckets[1].Entries.Select(Text));
     }
 
+    [Theory]
+    [InlineData(256)]
+    [InlineData(2100)]
+    [InlineData(4096)]
+    public void Padding_takes_little_of_a_file(int valueBytes)
+    {
+        var entries = Entries(2000, valueBytes);
+        var content = entries.Sum(static entry => BoltFormat.ElementBytes + entry.Key.Length + entry.Value.Length);
+
+        Assert.InRange(new BoltWriter([new("b", entries)]).Bytes, content, content * 1.07);
+    }
+
+    [Fact]
+    public void Scanned_bucket_has_the_same_entries()
+    {
+        var entries = Entries(2000, 1000);
+        using var file = FileOf(new BoltWriter([new("b", entries)]));
+
+        var scanned = new BoltReader(file, scannedBucket: "b", default).Buckets[0].Entries;
+
+        Assert.Equal(entries.Select(Text), scanned.Select(Text));
+        Assert.Equal(entries.Select(Text), new BoltReader(file).Buckets[0].Entries.ToList().Select(Text));
+    }
+
     [Fact]
     public void Writer_reads_its_input_lazily()
     {
-        var (entries, read) = (Entries(2000, 1000), 0);
+        var (entries, read) = (Entries(400, LeafValueBytes), 0);
         var counted = entries.Select(entry => (Entry: entry, Count: read++).Entry);
 
         var writer = new BoltWriter([new("b", counted)], outline: [new("b", entries)]);
 
         Assert.Equal(0, read);
         Assert.Contains(writer.Write(), static node => node[8] == (byte)BoltFormat.PageKind.Branch);
-        Assert.InRange(read, 1, 1000);
+        Assert.InRange(read, 1, 200);
     }
 
     // bbolt panics when it deletes a key under a branch page that has a single child. With these keys, a branch page
@@ -44,7 +71,7 @@ public sealed class BoltTests
     public void Writer_never_creates_a_branch_page_with_a_single_child()
     {
         var children = Enumerable.Range(338, 8)
-            .SelectMany(static count => new BoltWriter([new("b", Entries(count, 2000))]).Write())
+            .SelectMany(static count => new BoltWriter([new("b", Entries(count, LeafValueBytes))]).Write())
             .Where(static node => node[8] == (byte)BoltFormat.PageKind.Branch)
             .Select(static node => (int)BitConverter.ToUInt16(node, 10)).ToList();
 
@@ -78,14 +105,16 @@ public sealed class BoltTests
     [Fact]
     public void Damaged_structure_neither_crashes_nor_hangs_the_reader()
     {
-        // The file has three leaf pages, their parent branch page (page 6), and the root page.
-        using var file = FileOf(new BoltWriter([new("b", Entries(9, 1000))]));
+        // The file has three leaves of 16 pages each, their parent branch, and the root page.
+        const int BranchPage = 51;
+        using var file = FileOf(new BoltWriter([new("b", Entries(6, LeafValueBytes / 2))]));
+        int[] nodePages = [0, 1, 2, 3, 19, 35, BranchPage, BranchPage + 1];
         var (was, complaints) = (new byte[1], new HashSet<string>());
 
-        foreach (var at in Enumerable.Range(0, (int)file.Length).Where(static at => at % BoltWriter.PageBytes < 64))
+        foreach (var at in nodePages.SelectMany(static page => Enumerable.Range(page * BoltWriter.PageBytes, 64)))
         {
             file.Read(at, was);
-            foreach (var wrong in new byte[] { 0, 6, 0xFF })
+            foreach (var wrong in new byte[] { 0, BranchPage, 0xFF })
             {
                 file.Write(at, [wrong]);
                 if (Record.Exception(() => new BoltReader(file).ComputeChecksum()) is { } fault)

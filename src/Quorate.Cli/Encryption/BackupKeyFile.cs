@@ -1,3 +1,4 @@
+using System.Text;
 using System.Text.RegularExpressions;
 using Quorate.Cli.Errors;
 
@@ -12,6 +13,11 @@ internal static partial class BackupKeyFile
     public const string Flag = "backup-key-file";
     public const string Variable = "QUORATE_BACKUP_KEY_FILE";
 
+    /// <summary>The advice for a file whose first line is no secret.</summary>
+    public const string WhatKeyIs =
+        "the key is a shared secret that both encrypts and decrypts, not a public key; put only that in the file, or "
+        + HowToCreate;
+
     private const int KeyBytesMin = 32, KeyBytesMax = 1024;
     private const string HowToCreate = "create a new key with `openssl rand -hex 32`";
 
@@ -23,10 +29,18 @@ internal static partial class BackupKeyFile
         var content = ReadStart(source, path);
         var end = content.IndexOf((byte)'\n');
         var key = end < 0 ? content : content[..end];
-        var hasMoreLines = content[key.Length..].ContainsAnyExcept(" \t\r\n"u8);
-        return FindFault(key, hasMoreLines) is { } fault
-            ? throw CommandException.Usage($"{source} {path} {fault}")
-            : new OpenPgpCipher(key.ToArray());
+        var rest = Encoding.Latin1.GetString(content[key.Length..]).Trim();
+        if (FindFault(key, hasMoreLines: rest.Length > 0) is { } fault)
+        {
+            throw CommandException.Usage($"{source} {path} {fault}");
+        }
+
+        var firstLine = PublicLine.Describe(Encoding.ASCII.GetString(key), rest);
+        return new OpenPgpCipher(key.ToArray())
+        {
+            Exposure = firstLine is null ? null : $"uses its first line as the key, and that is {firstLine}",
+            HasIgnoredLines = rest.Length > 0,
+        };
     }
 
     private static string? FindFault(ReadOnlySpan<byte> key, bool hasMoreLines) => key switch
@@ -43,7 +57,7 @@ internal static partial class BackupKeyFile
 
         // A comment or a PEM header may be long enough, but anyone could guess it.
         _ when hasMoreLines && key.Contains((byte)' ') =>
-            "seems to start with a comment or a header, but its first line is the key; put only the key in the file",
+            $"seems to start with a comment or a header, but its first line is the key; {WhatKeyIs}",
         { Length: < KeyBytesMin or > KeyBytesMax } =>
             $"must have a key of {KeyBytesMin} to {KeyBytesMax} characters in its first line; {HowToCreate}",
         _ => null,

@@ -16,9 +16,13 @@ internal sealed class BackupKeyOption : Option<string>
         HelpName = "FILE";
     }
 
+    // Existing backups must open with any key, also for a merge.
+    private bool NeedsSecret { get; init; }
+
     public static BackupKeyOption ForReading() => new("The key of an encrypted backup.");
 
-    public static BackupKeyOption ForWriting() => new("Encrypt with this key; a file's name must end in .gpg.");
+    public static BackupKeyOption ForWriting() =>
+        new("Encrypt with this key; a file's name must end in .gpg.") { NeedsSecret = true };
 
     public static BackupKeyOption ForMerging() => new("Decrypt with this key, and encrypt OUTPUT, which ends in .gpg.");
 
@@ -51,12 +55,26 @@ internal sealed class BackupKeyOption : Option<string>
             // An empty value usually comes from an unset shell variable, and must not turn encryption off.
             return string.IsNullOrWhiteSpace(path)
                 ? throw CommandException.Usage($"{Name} must not be empty")
-                : BackupKeyFile.Load(Name, HomePath.Expand(path, context.Environment));
+                : Load(Name, path, context);
         }
 
-        return ReadVariable(context) is { Length: > 0 } named
-            ? BackupKeyFile.Load(BackupKeyFile.Variable, HomePath.Expand(named, context.Environment))
-            : null;
+        return ReadVariable(context) is { Length: > 0 } named ? Load(BackupKeyFile.Variable, named, context) : null;
+    }
+
+    private OpenPgpCipher Load(string source, string path, CliContext context)
+    {
+        var cipher = BackupKeyFile.Load(source, HomePath.Expand(path, context.Environment));
+        if (cipher.Exposure is { } cause)
+        {
+            var message = $"{source} {path} {cause}; {BackupKeyFile.WhatKeyIs}";
+            context.Warn(NeedsSecret ? throw CommandException.Usage(message) : message);
+        }
+        else if (cipher.HasIgnoredLines && NeedsSecret)
+        {
+            context.Warn($"only the first line of {path} is the key; the rest is ignored");
+        }
+
+        return cipher;
     }
 
     // As `quorate serve` does, this removes the quotes that `docker run --env-file` leaves in a value.

@@ -16,6 +16,10 @@ internal sealed class OpenPgpCipher(byte[] key) : IBackupCipher
 
     public string KeyId { get; } = Convert.ToHexStringLower(SHA256.HashData(key).AsSpan(0, KeyIdBytes));
 
+    public string? Exposure { get; init; }
+
+    public bool HasIgnoredLines { get; init; }
+
     /// <summary>Whether the data starts with a packet for a passphrase, in the old or the new packet format.</summary>
     public static bool IsMessage(ReadOnlySpan<byte> start) => start is [0x8c or 0x8d or 0x8e or 0xc3, ..];
 

@@ -15,6 +15,14 @@ internal sealed class CommandException(string message, QuorateException? cause =
 
     public int ExitCode { get; init; } = cause?.ExitCode ?? ExitCodes.Error;
 
+    /// <summary>Returns the same error with more text after its message.</summary>
+    public CommandException With(string more) => new(Message + more, InnerException as QuorateException)
+    {
+        Code = Code,
+        Refusal = Refusal,
+        ExitCode = ExitCode,
+    };
+
     /// <summary>A usage error that was detected after the command line was parsed.</summary>
     public static CommandException Usage(string message) => new(message)
     {

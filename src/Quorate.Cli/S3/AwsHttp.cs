@@ -13,10 +13,13 @@ namespace Quorate.Cli.S3;
 internal sealed class AwsHttp : HttpClientFactory, IDisposable
 {
     public static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(15);
-    public static readonly TimeSpan TransferTimeout = TimeSpan.FromMinutes(2);
 
+    // The system's send buffer can hold this much, and hides the progress of those bytes.
+    private const double BufferedBytesMax = 8 << 20;
     private const int AttemptsMax = 5;
     private const int FirstPauseMs = 250;
+
+    private static readonly TimeSpan UploadTimeoutMax = TimeSpan.FromMinutes(2);
 
     private readonly string _server;
     private readonly TimeProvider _time;
@@ -38,6 +41,10 @@ internal sealed class AwsHttp : HttpClientFactory, IDisposable
     public Func<CaBundle?> FindCaBundle { get; init; } = static () => null;
 
     public HttpClient Client => _client ??= CreateClient();
+
+    /// <summary>How long an upload of this size may go without visible progress.</summary>
+    public static TimeSpan UploadTimeout(long bytes) =>
+        RequestTimeout + ((UploadTimeoutMax - RequestTimeout) * Math.Min(1, bytes / BufferedBytesMax));
 
     /// <summary>Sends a request, and repeats it after a transient failure.</summary>
     /// <param name="action">What the request does, to follow "cannot" in an error.</param>

@@ -29,27 +29,24 @@ internal sealed class S3Destination(S3Url folder, S3Settings settings, S3Connect
     IReadOnlyList<StoredFile> IBackupDestination.List(CancellationToken cancellationToken) =>
         [.. List(cancellationToken).Select(static file => new StoredFile(file.Name, file.Bytes, file.ModifiedAt))];
 
-    public List<ListedObject> List(CancellationToken cancellationToken)
-    {
-        var request = new ListObjectsV2Request { BucketName = folder.Bucket, Prefix = _prefix, Delimiter = "/" };
-        var (action, files, markers) = ($"list {folder}", new List<ListedObject>(), new HashSet<string>());
-        while (true)
-        {
-            var page = _s3.Call(
-                action, (client, token) => client.ListObjectsV2Async(request, token), AwsHttp.RequestTimeout,
-                cancellationToken);
-            files.AddRange(
-                from item in page.S3Objects ?? []
-                where NameOf(item?.Key).Length > 0
-                let modifiedAt = item.LastModified?.ToUniversalTime() ?? DateTime.UnixEpoch
-                select (NameOf(item.Key), Math.Max(0, item.Size ?? 0), new DateTimeOffset(modifiedAt)));
-            request.ContinuationToken = page.NextContinuationToken;
-            if (!HasNextPage(action, page.IsTruncated, page.NextContinuationToken, markers))
-            {
-                return [.. files.DistinctBy(static file => file.Name)];
-            }
-        }
-    }
+    public List<ListedObject> List(CancellationToken cancellationToken) =>
+    [
+        .. (from page in ListPages(cancellationToken)
+            from item in page.S3Objects ?? []
+            where NameOf(item?.Key).Length > 0
+            let modifiedAt = item.LastModified?.ToUniversalTime() ?? DateTime.UnixEpoch
+            select (Name: NameOf(item.Key), Math.Max(0, item.Size ?? 0), new DateTimeOffset(modifiedAt)))
+        .DistinctBy(static file => file.Name),
+    ];
+
+    public IReadOnlyList<string> ListFolders(CancellationToken cancellationToken) =>
+    [
+        .. ListPages(cancellationToken).SelectMany(static page => page.CommonPrefixes ?? [])
+            .Select(prefix => NameOf(prefix).TrimEnd('/')),
+    ];
+
+    public void RemoveLeftovers(CancellationToken cancellationToken) =>
+        DeleteUnfinished(static name => ChangesName.Parse(name) is not null, cancellationToken);
 
     public long Save(string name, Action<Stream> write, Func<long> expectedBytes, CancellationToken cancellationToken)
     {
@@ -123,6 +120,22 @@ internal sealed class S3Destination(S3Url folder, S3Settings settings, S3Connect
         }
 
         return markers.Count < PagesMax ? hasNext : throw new IOException($"cannot {action}: it has too many pages");
+    }
+
+    private IEnumerable<ListObjectsV2Response> ListPages(CancellationToken cancellationToken)
+    {
+        var request = new ListObjectsV2Request { BucketName = folder.Bucket, Prefix = _prefix, Delimiter = "/" };
+        var (action, markers) = ($"list {folder}", new HashSet<string>());
+        ListObjectsV2Response page;
+        do
+        {
+            page = _s3.Call(
+                action, (client, token) => client.ListObjectsV2Async(request, token), AwsHttp.RequestTimeout,
+                cancellationToken);
+            request.ContinuationToken = page.NextContinuationToken;
+            yield return page;
+        }
+        while (HasNextPage(action, page.IsTruncated, page.NextContinuationToken, markers));
     }
 
     // Verifies an object and returns its SHA-256. A bad response is not proof of a bad object, so it counts as damaged

@@ -74,7 +74,7 @@ internal sealed class S3Upload(
         {
             s3.Call(
                 $"upload {url}", (client, token) => client.PutObjectAsync(ObjectRequest(), token),
-                AwsHttp.TransferTimeout, cancellationToken);
+                AwsHttp.UploadTimeout(_filled), cancellationToken);
             OnSent();
             return null;
         }
@@ -86,7 +86,7 @@ internal sealed class S3Upload(
                 $"upload {url}",
                 (client, token) => client.CompleteMultipartUploadAsync(
                     new() { BucketName = url.Bucket, Key = url.Key, UploadId = _id, PartETags = _parts }, token),
-                AwsHttp.TransferTimeout, cancellationToken);
+                AwsHttp.UploadTimeout(SentBytes), cancellationToken);
             _id = null;
             return null;
         }
@@ -135,7 +135,7 @@ internal sealed class S3Upload(
             $"upload {url}",
             async (client, token) =>
                 AwsException.Require((await client.UploadPartAsync(PartRequest(number), token)).ETag, "ETag"),
-            AwsHttp.TransferTimeout, cancellationToken);
+            AwsHttp.UploadTimeout(_filled), cancellationToken);
         _parts.Add(new PartETag(number, etag));
         OnSent();
     }

@@ -126,7 +126,7 @@ public sealed record StateImport(
     {
         // Both sequences are in revision order, so advance the full one to each version that the view has kept.
         using var all = Versions.GetEnumerator();
-        foreach (var (kept, _) in view.ReadVersions(static (_, _) => false, set))
+        foreach (var (kept, _) in view.ScanVersions(withValues: false, set))
         {
             do
             {

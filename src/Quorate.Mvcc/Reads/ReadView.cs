@@ -1,3 +1,5 @@
+using System.Buffers;
+
 namespace Quorate.Mvcc;
 
 /// <summary>
@@ -274,11 +276,21 @@ public sealed class ReadView : IDisposable
     /// revision and sub-revision, and returns whether to read its value too.
     /// </summary>
     internal IEnumerable<(KeyVersion Version, int ValueLength)> ReadVersions(
-        Func<long, uint, bool> readsValue, VersionSet set = VersionSet.Uncompacted, long firstRevision = 0)
+        Func<long, uint, bool> readsValue, VersionSet set = VersionSet.Uncompacted) =>
+        ReadVersions(readsValue, set, firstRevision: 0, reusesBuffer: false);
+
+    /// <summary>Lists key versions whose keys and values are valid only until the next one is read.</summary>
+    internal IEnumerable<(KeyVersion Version, int ValueLength)> ScanVersions(
+        bool withValues, VersionSet set, long firstRevision = 0) =>
+        ReadVersions((_, _) => withValues, set, firstRevision, reusesBuffer: true);
+
+    private IEnumerable<(KeyVersion Version, int ValueLength)> ReadVersions(
+        Func<long, uint, bool> readsValue, VersionSet set, long firstRevision, bool reusesBuffer)
     {
         var scan = RecordScan.From(WholeRoot().Records, firstRevision);
         using var values = ValueReader.ForScan(Root.Segments);
-        while (NextKept(ref scan, values, readsValue, set) is { } version)
+        var buffer = reusesBuffer ? new ArrayBufferWriter<byte>() : null;
+        while (NextKept(ref scan, values, readsValue, set, buffer) is { } version)
         {
             yield return version;
         }
@@ -290,7 +302,8 @@ public sealed class ReadView : IDisposable
     // sub-revision, whether to load the value. A retained version is one that the store's compact revision would
     // discard, but whose key is compacted less far, for example because of a retention policy.
     private unsafe (KeyVersion, int)? NextKept(
-        ref RecordScan scan, ValueReader values, Func<long, uint, bool> reads, VersionSet set)
+        ref RecordScan scan, ValueReader values, Func<long, uint, bool> reads, VersionSet set,
+        ArrayBufferWriter<byte>? buffer)
     {
         var floors = Root.Floors;
         for (var record = scan.Next(); record is not null; record = scan.Next())
@@ -301,7 +314,10 @@ public sealed class ReadView : IDisposable
             if (isInSet)
             {
                 var value = reads(record->ModRevision, record->SubRevision) ? values.Read(record) : [];
-                var kv = Record.Show(record, value).ToKeyValue();
+                var stored = Record.Show(record, value);
+                var kv = buffer is null
+                    ? stored.ToKeyValue()
+                    : stored.CopyTo(buffer.GetMemory(stored.Key.Length + value.Length));
                 return (new KeyVersion(kv, record->SubRevision, record->IsTombstone), record->ValueLength);
             }
         }

@@ -58,15 +58,17 @@ public readonly ref struct StoredKeyValue
     };
 
     /// <summary>Makes a copy that the caller may keep.</summary>
-    public KeyValue ToKeyValue()
+    public KeyValue ToKeyValue() => CopyTo(new byte[Key.Length + Value.Length]);
+
+    /// <summary>Returns a copy whose key and value are in the given memory.</summary>
+    internal KeyValue CopyTo(Memory<byte> bytes)
     {
-        var bytes = new byte[Key.Length + Value.Length];
-        Key.CopyTo(bytes);
-        Value.CopyTo(bytes.AsSpan(Key.Length));
+        Key.CopyTo(bytes.Span);
+        Value.CopyTo(bytes.Span[Key.Length..]);
         return new KeyValue
         {
-            Key = bytes.AsMemory(0, Key.Length),
-            Value = bytes.AsMemory(Key.Length),
+            Key = bytes[..Key.Length],
+            Value = bytes.Slice(Key.Length, Value.Length),
             CreateRevision = CreateRevision,
             ModRevision = ModRevision,
             Version = Version,

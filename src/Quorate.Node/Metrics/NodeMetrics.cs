@@ -20,6 +20,7 @@ public sealed class NodeMetrics
     private readonly Tally _framesDropped;
     private readonly Tally _leaderChanges;
     private readonly Tally _damagedFiles;
+    private long _writeTicks;
 
     /// <summary>Makes the instruments.</summary>
     /// <param name="meterFactory">Creates the meter; null to use a process-wide meter.</param>
@@ -73,7 +74,10 @@ public sealed class NodeMetrics
     /// <inheritdoc cref="ValueRepairer.MissingValues"/>
     internal int MissingValues { get; set; }
 
-    /// <summary>A timestamp for measurements only. It never affects behavior.</summary>
+    /// <summary>The total time of all fsyncs and applies.</summary>
+    internal TimeSpan WriteTime => TimeSpan.FromTicks(Volatile.Read(ref _writeTicks));
+
+    /// <summary>A timestamp for measurements only. It never affects the node's loops.</summary>
     internal long Now => _time?.GetTimestamp() ?? 0;
 
     internal TimeSpan Between(long began, long ended) => _time?.GetElapsedTime(began, ended) ?? TimeSpan.Zero;
@@ -84,14 +88,14 @@ public sealed class NodeMetrics
         _syncs.Add(1);
         _entriesWritten.Add(entries);
         _bytesWritten.Add(bytes);
-        Syncs.Add(Between(began, ended));
+        AddWriteTime(Syncs, Between(began, ended));
         Timeline.Synced(began, ended);
     }
 
     internal void Applied(int entries, in ApplyTimes times)
     {
         _entriesApplied.Add(entries);
-        Applies.Add(Between(times.Began, times.Ended));
+        AddWriteTime(Applies, Between(times.Began, times.Ended));
         Timeline.Applied(times);
     }
 
@@ -102,6 +106,12 @@ public sealed class NodeMetrics
     internal void LeaderChanged() => _leaderChanges.Add(1);
 
     internal void DamageFound() => _damagedFiles.Add(1);
+
+    private void AddWriteTime(Durations durations, TimeSpan time)
+    {
+        durations.Add(time);
+        Interlocked.Add(ref _writeTicks, time.Ticks);
+    }
 
     // Wraps a counter and keeps its total for metrics scrapes, because the counter itself only notifies listeners.
     private sealed class Tally(Counter<long> instrument)

@@ -27,6 +27,8 @@ internal static class MemberChecks
                 "puts are waiting for a checkpoint that is not finishing; check the disk"),
             (ProblemKind.BackupFailing, status.Backup?.IsFailing == true,
                 "backups are failing or overdue; run `quorate status` for the cause"),
+            (ProblemKind.BackupKeyExposed, status.Backup?.KeyExposed == true,
+                "the backup key is no secret; run `quorate status` for the cause"),
             (ProblemKind.AuditFailing, status.AuditFailing,
                 "the audit log is losing events; run `quorate status` for the cause"),
             (ProblemKind.QuotaLow, quota > NearlyFull, $"the store uses {quota * 100:F0}% of its quota"),

@@ -46,6 +46,8 @@ internal sealed record ProblemKind(string Code, Severity Severity)
     public static ProblemKind DiskFull { get; } = Alerts("disk_full", Severity.Degraded, "DiskFull");
     public static ProblemKind PutsStalled { get; } = Alerts("puts_stalled", Severity.Degraded, "PutsStalled");
     public static ProblemKind BackupFailing { get; } = Alerts("backup_failing", Severity.Degraded, "BackupFailing");
+    public static ProblemKind BackupKeyExposed { get; } = Silent(
+        "backup_key_exposed", Severity.Degraded, "it is a setting, which cannot change after startup has logged it");
     public static ProblemKind AuditFailing { get; } = Alerts("audit_failing", Severity.Degraded, "AuditLogFailing");
     public static ProblemKind QuotaLow { get; } = Alerts("quota_nearly_full", Severity.Degraded, "QuotaNearlyFull");
     public static ProblemKind MemoryLow { get; } = Alerts("memory_nearly_full", Severity.Degraded, "MemoryNearlyFull");
@@ -55,6 +57,7 @@ internal sealed record ProblemKind(string Code, Severity Severity)
 
     public static ProblemKind ElectionTimeoutShort { get; } = Alerts(
         "election_timeout_short", Severity.Notice, "SlowPeer");
+    public static ProblemKind BackupsShared { get; } = Silent("backups_shared", Severity.Notice, IsAdvice);
     public static ProblemKind Insecure { get; } = Silent("insecure", Severity.Notice, IsAdvice);
 
     public static IReadOnlyList<ProblemKind> All => Rows;

@@ -319,7 +319,9 @@ public sealed class QuorateServer : INodeControl, IAsyncDisposable
 
         _ready = Supervise("readiness check", stopping => Readiness.LogWhenReadyAsync(
             _node.Host, _settings, _security, _logger, TimeProvider.System, stopping));
-        _backups = _services.Backups is { } backups ? Supervise("backup scheduler", backups.RunAsync) : _backups;
+        _backups = Task.WhenAll(
+            _services.Backups is { } backups ? Supervise("backup scheduler", backups.RunAsync) : _backups,
+            _services.Backups?.Changes is { } changes ? Supervise("continuous backup", changes.RunAsync) : _backups);
 
         // Start the listeners before asking to join a cluster, because the member that handles the join request may
         // call this node before it responds.
@@ -343,6 +345,8 @@ public sealed class QuorateServer : INodeControl, IAsyncDisposable
         using var cut = new CancellationTokenSource();
         if (isGraceful)
         {
+            // Only the leader writes to a shared destination, and the next one may be stopping too.
+            await SaveLastChangesAsync(_services.Backups?.Destination.IsShared == true);
             await HandOverAsync();
             await (_listener?.AnnounceStopAsync() ?? Task.CompletedTask);
         }
@@ -356,6 +360,7 @@ public sealed class QuorateServer : INodeControl, IAsyncDisposable
             _listener?.StopAsync(cut.Token) ?? Task.CompletedTask,
             _metricsListener?.StopAsync(cut.Token) ?? Task.CompletedTask);
         await DrainAsync(drained);
+        await SaveLastChangesAsync(isGraceful);
 
         // Fail the requests that still wait for the member, and give them a moment to send their responses.
         await _node.StopLoopsAsync();
@@ -378,6 +383,11 @@ public sealed class QuorateServer : INodeControl, IAsyncDisposable
         _logger.Stopped(asker);
         _logQueue?.Flush();
     }
+
+    private Task SaveLastChangesAsync(bool isDue) =>
+        isDue && !_node.HasFailed && _services.Backups?.Changes is { } changes
+            ? _supervisor.TryRunAsync("last increment", changes.SaveLastAsync, CancellationToken.None)
+            : Task.CompletedTask;
 
     // Without a leadership transfer, the cluster would have no leader for an election timeout.
     private async Task HandOverAsync()

@@ -49,10 +49,7 @@ internal static class Failures
         + "policies keep: see `quorate policy list`");
 
     /// <summary>A backup held more old data than the member's memory allows.</summary>
-    public static Failure BackupAborted { get; } = new(
-        FailureCode.MemoryExhausted,
-        "the store changed so much during the backup that the old data no longer fit in memory; read the backup "
-        + "faster, take it when there are fewer writes, or raise the member's memory limit")
+    public static Failure BackupAborted { get; } = new(FailureCode.MemoryExhausted, BackupAbortedException.Cause)
     {
         Reason = "backup_memory",
     };

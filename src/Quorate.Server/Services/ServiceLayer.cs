@@ -83,10 +83,9 @@ internal sealed class ServiceLayer : IDisposable
         LongCalls = new LongCalls(new StreamMonitor(member, settings, UsualTimeout), time, _stopping.Token);
         Cluster = new ClusterCalls(member, Authorizer, attempts, outages, node.BeginStop);
         Reconfig = new ReconfigCalls(member, Cluster, Kv, options.Limits, time);
-        Maintenance = new MaintenanceCalls(member, Authorizer, Kv);
-        Backups = backups is null
-            ? null
-            : new BackupScheduler(backups, options.Backup, member, Kv, Cluster, time, logger);
+        Maintenance = new MaintenanceCalls(member, Authorizer, Kv, logger);
+        var views = new BackupViews(member, Kv, Cluster, time, logger);
+        Backups = backups is null ? null : new BackupScheduler(backups, options.Backup, member, views, time, logger);
         Outgoing = node.Outgoing;
         Setup = new SetupCalls(member, Authorizer, settings, Outgoing, time);
         Ends = new EndCalls(member, Authorizer, settings, Outgoing, node.BeginStop);
@@ -208,6 +207,7 @@ internal sealed class ServiceLayer : IDisposable
     /// <inheritdoc/>
     public void Dispose()
     {
+        Backups?.Dispose();
         Tokens.Dispose();
         LongCalls.Dispose();
         Watches.Dispose();

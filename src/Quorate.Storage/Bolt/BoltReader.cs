@@ -15,26 +15,34 @@ public sealed class BoltReader
     private const int PageBytesMax = 1 << 16;
     private const int NodeBytesMax = 1 << 28;
 
+    // This holds a usual leaf of a Quorate backup, and stays below the size of a large object.
+    private const int ReadAheadBytes = 80 << 10;
+
     private readonly IFile _file;
+    private readonly string? _scannedBucket;
     private readonly CancellationToken _cancellationToken;
     private readonly Meta _meta;
 
     /// <summary>Finds the buckets of a file, which must stay open while they are read.</summary>
     public BoltReader(IFile file)
-        : this(file, CancellationToken.None)
+        : this(file, scannedBucket: null, CancellationToken.None)
     {
     }
 
     /// <summary>Creates a reader whose enumerations can be canceled.</summary>
-    internal BoltReader(IFile file, CancellationToken cancellationToken)
+    /// <param name="file">The file.</param>
+    /// <param name="scannedBucket">A large bucket whose entries are valid only until the next one is read.</param>
+    /// <param name="cancellationToken">Ends the enumerations.</param>
+    internal BoltReader(IFile file, string? scannedBucket, CancellationToken cancellationToken)
     {
         _file = file;
+        _scannedBucket = scannedBucket;
         _cancellationToken = cancellationToken;
         var metas = ReadMetas().ToArray();
         Require(metas.Length > 0, "it is not a bbolt file");
         _meta = metas.MaxBy(static meta => meta.Transaction);
         Require(_meta.Pages <= file.Length / _meta.PageBytes, $"it is truncated after {file.Length} of {Bytes} bytes");
-        Buckets = [.. Walk(ReadNode(_meta.Root), BucketFlag).Select(OpenBucket)];
+        Buckets = [.. Walk(ReadNode(_meta.Root, Read), BucketFlag, reusesBuffer: false).Select(OpenBucket)];
     }
 
     /// <summary>The buckets, by ascending name.</summary>
@@ -44,15 +52,20 @@ public sealed class BoltReader
     public long Bytes => _meta.Pages * _meta.PageBytes;
 
     /// <summary>CRC-32C over all names, keys and values in order, however they are laid out in pages.</summary>
-    public uint ComputeChecksum()
+    public uint ComputeChecksum() => ComputeChecksum(onScanned: null);
+
+    /// <summary>Computes the checksum, and passes on each entry of the scanned bucket.</summary>
+    internal uint ComputeChecksum(Action<BoltEntry>? onScanned)
     {
         var state = Crc32C.Start;
         foreach (var (name, entries) in Buckets)
         {
             state = Crc32C.Append(state, Encoding.Latin1.GetBytes(name));
-            foreach (var (key, value) in entries)
+            var visit = name == _scannedBucket ? onScanned : null;
+            foreach (var entry in entries)
             {
-                state = Crc32C.Append(Crc32C.Append(state, key.Span), value.Span);
+                state = Crc32C.Append(Crc32C.Append(state, entry.Key.Span), entry.Value.Span);
+                visit?.Invoke(entry);
             }
         }
 
@@ -87,7 +100,7 @@ public sealed class BoltReader
     {
         for (var offset = 0; offset <= PageBytesMax; offset = Math.Max(PageBytesMin, 2 * offset))
         {
-            var meta = MemoryMarshal.Read<Meta>(Read(offset + HeadBytes, MetaBytes));
+            var meta = MemoryMarshal.Read<Meta>(Read(offset + HeadBytes, MetaBytes).Span);
             if (meta is { Magic: Magic, Version: BoltFormat.Version, PageBytes: >= PageBytesMin and <= PageBytesMax }
                 && (offset == 0 || offset == meta.PageBytes) && meta.Checksum == meta.ComputeChecksum())
             {
@@ -105,16 +118,17 @@ public sealed class BoltReader
     private BoltBucket OpenBucket(BoltEntry entry)
     {
         var root = MemoryMarshal.Read<long>(Slice(entry.Value, 0, BucketBytes).Span);
-        var node = root == 0 ? entry.Value[BucketBytes..] : ReadNode(root);
-        return new BoltBucket(Encoding.Latin1.GetString(entry.Key.Span), Walk(node, flags: 0));
+        var node = root == 0 ? entry.Value[BucketBytes..] : ReadNode(root, Read);
+        var name = Encoding.Latin1.GetString(entry.Key.Span);
+        return new BoltBucket(name, Walk(node, flags: 0, reusesBuffer: name == _scannedBucket));
     }
 
-    private IEnumerable<BoltEntry> Walk(ReadOnlyMemory<byte> root, uint flags)
+    private IEnumerable<BoltEntry> Walk(ReadOnlyMemory<byte> root, uint flags, bool reusesBuffer)
     {
         var last = ReadOnlyMemory<byte>.Empty;
-        foreach (var leaf in ReadLeaves(root))
+        foreach (var leaf in ReadLeaves(root, new ReadAhead(_file, reusesBuffer).Read))
         {
-            for (var i = 0; i < HeadOf(leaf).Count; i++)
+            for (int i = 0, count = HeadOf(leaf).Count; i < count; i++)
             {
                 var element = ReadElement<LeafElement>(leaf, i);
                 var at = OffsetOf(i) + element.Offset;
@@ -124,14 +138,17 @@ public sealed class BoltReader
                 last = key;
                 yield return new BoltEntry(key, Slice(leaf, at + key.Length, element.ValueBytes));
             }
+
+            last = last.ToArray();
         }
     }
 
-    private IEnumerable<ReadOnlyMemory<byte>> ReadLeaves(ReadOnlyMemory<byte> root)
+    private IEnumerable<ReadOnlyMemory<byte>> ReadLeaves(
+        ReadOnlyMemory<byte> root, Func<long, int, ReadOnlyMemory<byte>> read)
     {
         var waiting = new Stack<long>();
         var childrenSeen = 0L;
-        for (var node = root; ; node = ReadNode(waiting.Pop()))
+        for (var node = root; ; node = ReadNode(waiting.Pop(), read))
         {
             var head = HeadOf(node);
             if (head.Kind == PageKind.Leaf)
@@ -156,23 +173,49 @@ public sealed class BoltReader
         }
     }
 
-    private byte[] ReadNode(long page)
+    private ReadOnlyMemory<byte> ReadNode(long page, Func<long, int, ReadOnlyMemory<byte>> read)
     {
         _cancellationToken.ThrowIfCancellationRequested();
         Require(page >= MetaPages && page < _meta.Pages, $"it refers to page {page}, but has only {_meta.Pages} pages");
-        var first = Read(page * _meta.PageBytes, _meta.PageBytes);
+        var first = read(page * _meta.PageBytes, _meta.PageBytes);
         var head = HeadOf(first);
         var bytes = (1L + head.Overflow) * _meta.PageBytes;
         Require(
             head.Id == page && page + head.Overflow < _meta.Pages && bytes <= NodeBytesMax, $"page {page} is damaged");
-        return head.Overflow == 0 ? first : Read(page * _meta.PageBytes, (int)bytes);
+        return head.Overflow == 0 ? first : read(page * _meta.PageBytes, (int)bytes);
     }
 
     // Bytes after the end of the file read as zeros.
-    private byte[] Read(long offset, int length)
+    private ReadOnlyMemory<byte> Read(long offset, int length)
     {
         var bytes = new byte[length];
         _file.Read(offset, bytes);
         return bytes;
+    }
+
+    // Reads more than is asked for while the reads follow each other, as they do in a file that Quorate wrote.
+    private sealed class ReadAhead(IFile file, bool reusesBuffer)
+    {
+        private byte[] _buffer = [];
+        private long _start, _end;
+
+        public ReadOnlyMemory<byte> Read(long offset, int length)
+        {
+            if (offset < _start || offset + length > _end)
+            {
+                var isSequential = offset >= _start && offset <= _end;
+                Fill(offset, isSequential ? Math.Max(length, ReadAheadBytes) : length);
+            }
+
+            return _buffer.AsMemory((int)(offset - _start), length);
+        }
+
+        private void Fill(long offset, int length)
+        {
+            _buffer = reusesBuffer && _buffer.Length >= length ? _buffer : new byte[length];
+            var target = _buffer.AsSpan(0, length);
+            target[file.Read(offset, target)..].Clear();
+            (_start, _end) = (offset, offset + length);
+        }
     }
 }

@@ -17,9 +17,6 @@ public sealed class BoltWriter
 
     private const long FreeListPage = MetaPages;
 
-    // Each node gets at least two items, because bbolt cannot rebalance under a branch that has one child.
-    private const int ItemsMin = 2;
-
     private readonly BoltBucket[] _buckets;
     private readonly Node _root;
 
@@ -32,7 +29,7 @@ public sealed class BoltWriter
     /// <summary>
     /// Computes the file's page layout, which depends only on the keys and the lengths of the values.
     /// </summary>
-    /// <param name="buckets">The content of the file.</param>
+    /// <param name="buckets">The content of the file. An entry need only be valid until the next one is read.</param>
     /// <param name="outline">
     /// An optional stand-in for the content, with the same keys and value lengths. If it is given, the content is not
     /// read until <see cref="Write"/>.
@@ -40,117 +37,31 @@ public sealed class BoltWriter
     internal BoltWriter(BoltBucket[] buckets, BoltBucket[]? outline)
     {
         _buckets = buckets;
-        _root = LayOut(outline ?? buckets).Last();
+        _root = LayOut(outline ?? buckets, new BoltLeaf(isOutline: true)).Last();
     }
 
     /// <summary>The length of the file.</summary>
     public long Bytes => _root.End * PageBytes;
 
     /// <summary>Produces the file's bytes, in chunks of whole pages.</summary>
-    public IEnumerable<byte[]> Write() =>
-        new[] { EncodeMeta(0), EncodeMeta(1), Encode(new Node(FreeListPage, PageKind.FreeList, [])) }
-            .Concat(LayOut(_buckets).Select(Encode));
+    public IEnumerable<byte[]> Write() => WriteNodes().Select(static node => node.ToArray());
 
-    private static int PagesFor(int bytes) => (bytes + PageBytes - 1) / PageBytes;
+    internal static int PagesFor(int bytes) => (bytes + PageBytes - 1) / PageBytes;
 
-    // Lays out the nodes of one tree on consecutive pages, with the root last. A branch is written as soon as it is
-    // full, so only the unfinished nodes of each level are in memory.
-    private static IEnumerable<Node> LayOutTree(IEnumerable<Item> items, long page)
-    {
-        var levels = new List<Level> { new() };
-        var ready = new Queue<Node>();
-        foreach (var item in items)
-        {
-            Add(item, height: 0);
-            while (ready.TryDequeue(out var node))
-            {
-                yield return node;
-            }
-        }
-
-        // Finish the last node of each level, from the leaves up. What remains on the top level is the root.
-        for (var height = 0; height < levels.Count - 1; height++)
-        {
-            Add(Place(levels[height].TakeRest(), height), height + 1);
-        }
-
-        Place(levels[^1].TakeRest(), levels.Count - 1);
-        foreach (var node in ready)
-        {
-            yield return node;
-        }
-
-        void Add(Item item, int height)
-        {
-            if (height == levels.Count)
-            {
-                levels.Add(new Level());
-            }
-
-            if (levels[height].Add(item) is { } full)
-            {
-                Add(Place(full, height), height + 1);
-            }
-        }
-
-        // Assigns pages to a node, and returns the item that points to it from its parent.
-        Item Place(List<Item> group, int height)
-        {
-            var node = new Node(page, height == 0 ? PageKind.Leaf : PageKind.Branch, group);
-            ready.Enqueue(node);
-            page = node.End;
-            return new Item(group.FirstOrDefault().Key, Value: default) { Child = node.Page };
-        }
-    }
-
-    private static byte[] Encode(Node node)
-    {
-        var bytes = new byte[node.Pages * PageBytes];
-        MemoryMarshal.Write(bytes, new PageHead(node.Page, node.Kind, (ushort)node.Items.Count, (uint)node.Pages - 1));
-        var element = HeadBytes;
-        var data = HeadBytes + (node.Items.Count * ElementBytes);
-        foreach (var item in node.Items)
-        {
-            var offset = (uint)(data - element);
-            var keyBytes = (uint)item.Key.Length;
-            if (node.Kind == PageKind.Branch)
-            {
-                MemoryMarshal.Write(bytes.AsSpan(element), new BranchElement(offset, keyBytes, item.Child));
-            }
-            else
-            {
-                var leaf = new LeafElement(item.Flags, offset, keyBytes, (uint)item.Value.Length);
-                MemoryMarshal.Write(bytes.AsSpan(element), leaf);
-            }
-
-            item.Key.CopyTo(bytes.AsMemory(data));
-            item.Value.CopyTo(bytes.AsMemory(data + item.Key.Length));
-            element += ElementBytes;
-            data += item.Key.Length + item.Value.Length;
-        }
-
-        return bytes;
-    }
-
-    private byte[] EncodeMeta(uint page)
-    {
-        var meta = new Meta(
-            Magic, BoltFormat.Version, PageBytes, Flags: 0, _root.Page, Sequence: 0, FreeListPage, _root.End,
-            Transaction: page, Checksum: 0);
-        var bytes = Encode(new Node(page, PageKind.Meta, []));
-        MemoryMarshal.Write(bytes.AsSpan(HeadBytes), meta with { Checksum = meta.ComputeChecksum() });
-        return bytes;
-    }
+    /// <summary>Like <see cref="Write"/>, but each chunk is valid only until the next one is read.</summary>
+    internal IEnumerable<ReadOnlyMemory<byte>> WriteNodes() =>
+        new ReadOnlyMemory<byte>[] { EncodeMeta(0), EncodeMeta(1), EncodeEmpty(FreeListPage, PageKind.FreeList) }
+            .Concat(LayOut(_buckets, new BoltLeaf(isOutline: false)).Select(static node => node.Bytes));
 
     // Lays out the tree of each bucket, and then the root tree, which maps bucket names to their root pages.
-    private static IEnumerable<Node> LayOut(BoltBucket[] buckets)
+    private static IEnumerable<Node> LayOut(BoltBucket[] buckets, BoltLeaf leaf)
     {
-        var roots = new List<Item>();
+        var roots = new List<BoltEntry>();
         var next = FreeListPage + 1;
         foreach (var (name, entries) in buckets.OrderBy(static bucket => bucket.Name, StringComparer.Ordinal))
         {
             var root = 0L;
-            foreach (var node in LayOutTree(entries.Select(static entry => new Item(entry.Key, entry.Value)), next))
+            foreach (var node in LayOutTree(entries, flags: 0, next, leaf))
             {
                 // The last node of a tree is its root.
                 root = node.Page;
@@ -160,62 +71,157 @@ public sealed class BoltWriter
 
             var value = new byte[BucketBytes];
             MemoryMarshal.Write(value, root);
-            roots.Add(new Item(Encoding.ASCII.GetBytes(name), value) { Flags = BucketFlag });
+            roots.Add(new BoltEntry(Encoding.ASCII.GetBytes(name), value));
         }
 
-        foreach (var node in LayOutTree(roots, next))
+        foreach (var node in LayOutTree(roots, BucketFlag, next, leaf))
         {
             yield return node;
         }
     }
 
-    private readonly record struct Item(ReadOnlyMemory<byte> Key, ReadOnlyMemory<byte> Value)
+    // Lays out the nodes of one tree on consecutive pages, with the root last. A branch is written as soon as it is
+    // full, so only the unfinished nodes of each level are in memory.
+    private static IEnumerable<Node> LayOutTree(IEnumerable<BoltEntry> entries, uint flags, long page, BoltLeaf leaf)
     {
-        public uint Flags { get; init; }
+        var levels = new List<BranchLevel>();
+        var ready = new Queue<Node>();
+        foreach (var entry in entries)
+        {
+            if (leaf.EndsBefore(entry))
+            {
+                AddChild(PlaceLeaf(), height: 0);
+                while (ready.TryDequeue(out var node))
+                {
+                    yield return node;
+                }
+            }
 
-        public long Child { get; init; }
+            leaf.Add(entry, flags);
+        }
 
-        public int Bytes => ElementBytes + Key.Length + Value.Length;
+        // Finish the last node of each level, from the leaves up. That of the top level is the root.
+        var last = PlaceLeaf();
+        for (var height = 0; height < levels.Count; height++)
+        {
+            AddChild(last, height);
+            last = PlaceBranch(levels[height].TakeRest());
+        }
+
+        foreach (var node in ready)
+        {
+            yield return node;
+        }
+
+        void AddChild(Child child, int height)
+        {
+            if (height == levels.Count)
+            {
+                levels.Add(new BranchLevel());
+            }
+
+            if (levels[height].Add(child) is { } full)
+            {
+                AddChild(PlaceBranch(full), height + 1);
+            }
+        }
+
+        Child PlaceLeaf() => Place(leaf.FirstKey, leaf.Pages, leaf.Take(page));
+
+        Child PlaceBranch(List<Child> children)
+        {
+            var bytes = EncodeBranch(page, children);
+            return Place(children[0].Key, bytes.Length / PageBytes, bytes);
+        }
+
+        // Assigns pages to a node, and returns the item that points to it from its parent.
+        Child Place(ReadOnlyMemory<byte> firstKey, int pages, ReadOnlyMemory<byte> bytes)
+        {
+            var node = new Node(page, pages, bytes);
+            ready.Enqueue(node);
+            page = node.End;
+            return new Child(firstKey, node.Page);
+        }
+    }
+
+    private static byte[] EncodeBranch(long page, List<Child> children)
+    {
+        var pages = PagesFor(HeadBytes + children.Sum(static child => child.Bytes));
+        var bytes = new byte[pages * PageBytes];
+        MemoryMarshal.Write(bytes, new PageHead(page, PageKind.Branch, (ushort)children.Count, (uint)pages - 1));
+        var element = HeadBytes;
+        var data = HeadBytes + (children.Count * ElementBytes);
+        foreach (var (key, child) in children)
+        {
+            var offset = (uint)(data - element);
+            MemoryMarshal.Write(bytes.AsSpan(element), new BranchElement(offset, (uint)key.Length, child));
+            key.CopyTo(bytes.AsMemory(data));
+            element += ElementBytes;
+            data += key.Length;
+        }
+
+        return bytes;
+    }
+
+    private static byte[] EncodeEmpty(long page, PageKind kind)
+    {
+        var bytes = new byte[PageBytes];
+        MemoryMarshal.Write(bytes, new PageHead(page, kind, Count: 0, Overflow: 0));
+        return bytes;
+    }
+
+    private byte[] EncodeMeta(uint page)
+    {
+        var meta = new Meta(
+            Magic, BoltFormat.Version, PageBytes, Flags: 0, _root.Page, Sequence: 0, FreeListPage, _root.End,
+            Transaction: page, Checksum: 0);
+        var bytes = EncodeEmpty(page, PageKind.Meta);
+        MemoryMarshal.Write(bytes.AsSpan(HeadBytes), meta with { Checksum = meta.ComputeChecksum() });
+        return bytes;
+    }
+
+    // In an outline, a leaf has no bytes.
+    private readonly record struct Node(long Page, int Pages, ReadOnlyMemory<byte> Bytes)
+    {
+        public long End => Page + Pages;
+    }
+
+    private readonly record struct Child(ReadOnlyMemory<byte> Key, long Page)
+    {
+        public int Bytes => ElementBytes + Key.Length;
     }
 
     /// <summary>
-    /// Groups the items of one tree level into nodes. A node ends before the item that would need another page.
+    /// Groups the children of one tree level into branches. A branch ends before the child that would need another page.
     /// </summary>
-    private sealed class Level
+    private sealed class BranchLevel
     {
-        private List<Item>? _full;
-        private List<Item> _open = [];
+        // bbolt cannot rebalance under a branch that has one child.
+        private const int ChildrenMin = 2;
+
+        private List<Child>? _full;
+        private List<Child> _open = [];
         private int _bytes = HeadBytes;
 
-        /// <summary>Adds an item to this level. Returns the items of a node that is now complete, or null.</summary>
-        public List<Item>? Add(Item item)
+        /// <summary>Adds a child to this level. Returns the children of a branch that is now complete, or null.</summary>
+        public List<Child>? Add(Child child)
         {
-            if (_open.Count >= ItemsMin && PagesFor(_bytes + item.Bytes) > PagesFor(_bytes))
+            if (_open.Count >= ChildrenMin && PagesFor(_bytes + child.Bytes) > PagesFor(_bytes))
             {
                 _full = _open;
                 _open = [];
                 _bytes = HeadBytes;
             }
 
-            _open.Add(item);
-            _bytes += item.Bytes;
+            _open.Add(child);
+            _bytes += child.Bytes;
 
-            // Hold back the previous, full node until the new node has ItemsMin items. If the level ends sooner, the
-            // single leftover item is added to the previous node.
-            return _open.Count == ItemsMin ? Interlocked.Exchange(ref _full, null) : null;
+            // Hold back the previous, full branch until the new one has enough children. If the level ends sooner, the
+            // single leftover child is added to the previous branch.
+            return _open.Count == ChildrenMin ? Interlocked.Exchange(ref _full, null) : null;
         }
 
-        /// <summary>
-        /// Returns the remaining items, which form this level's last node. An empty tree still has one node, with no
-        /// items.
-        /// </summary>
-        public List<Item> TakeRest() => [.. _full ?? [], .. _open];
-    }
-
-    private sealed record Node(long Page, PageKind Kind, List<Item> Items)
-    {
-        public int Pages { get; } = PagesFor(HeadBytes + Items.Sum(static item => item.Bytes));
-
-        public long End => Page + Pages;
+        /// <summary>Returns the remaining children, which form this level's last branch.</summary>
+        public List<Child> TakeRest() => [.. _full ?? [], .. _open];
     }
 }

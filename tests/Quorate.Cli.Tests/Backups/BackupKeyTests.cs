@@ -56,6 +56,37 @@ public sealed class BackupKeyTests : IDisposable
         });
     }
 
+    [Theory]
+    [InlineData("########################################\nKEY\n")]
+    [InlineData("========================================\nKEY\n")]
+    [InlineData("#backup-key-of-the-production-cluster\nKEY\n")]
+    [InlineData("# The key for the backups of production\n")]
+    [InlineData("mDMEZ3gAABYJKwYBBAHaRw8BAQdAKEY\nKEY\nKEY\n=AAAA\n")]
+    [InlineData("MIIBIjANBgkqhkiG9w0BAQEFAAOCAQ8AMIIBCgKCAQEA\nKEY\n")]
+    [InlineData("ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIKEY\n")]
+    public async Task Line_that_is_no_secret_encrypts_no_new_backup_but_still_loads(string content)
+    {
+        File.WriteAllText(KeyFile, content.Replace("KEY", TestKey.Current.Text));
+
+        var saved = await TestRun.OfAsync(
+            ["snapshot", "save", "-", "--backup-key-file", KeyFile, "--endpoints", Ports.TakeAddress()]);
+
+        Assert.Equal((2, true), (saved.ExitCode, saved.Error.Contains("shared secret")));
+        Assert.Empty(Serve(KeyFile).Faults);
+    }
+
+    [Fact]
+    public void Random_base64_on_two_lines_is_a_secret()
+    {
+        var (random, bytes) = (new Random(1), new byte[64]);
+        for (var trial = 0; trial < 100_000; trial++)
+        {
+            random.NextBytes(bytes);
+            var text = Convert.ToBase64String(bytes);
+            Assert.Null(PublicLine.Describe(text[..64], text[64..]));
+        }
+    }
+
     [Fact]
     public void Unreadable_or_endless_key_file_fails_startup()
     {

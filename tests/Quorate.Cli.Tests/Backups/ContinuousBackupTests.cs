@@ -97,18 +97,127 @@ public sealed class ContinuousBackupTests : IAsyncLifetime
         Assert.Equal((4, 3), await MergeAsync());
     }
 
-    [Fact]
-    public async Task Deleted_increment_is_noticed_and_followed_by_a_base()
+    [Theory]
+    [InlineData("delete", "is missing")]
+    [InlineData("cut", "has 0 bytes instead of")]
+    [InlineData("cut the backup", "has 0 bytes instead of")]
+    public async Task Deleted_or_cut_file_is_noticed_and_followed_by_a_base(string fault, string text)
     {
         await StartNodeAsync();
         await PutAndAwaitSaveAsync("a");
         await PutAndAwaitSaveAsync("b");
+        var key = fault == "cut the backup" ? _s3.Objects.Keys.Except(Changes).Single() : Changes[0];
 
-        _s3.Objects.TryRemove(Changes[0], out _);
+        _s3.Objects[key] = [];
+        if (fault == "delete")
+        {
+            _s3.Objects.TryRemove(key, out _);
+        }
 
-        await _log.AwaitAsync("is missing");
+        await _log.AwaitAsync(text);
         await _log.AwaitAsync("Saved the base");
         Assert.Equal((3, 2), await MergeAsync());
+    }
+
+    [Fact]
+    public async Task Directory_that_is_away_is_an_outage_and_needs_no_base()
+    {
+        _destination = Path.Combine(_folder, "backups");
+        await StartNodeAsync();
+        await PutAndAwaitSaveAsync("a");
+
+        // Windows cannot move a directory while the node lists it.
+        await Wait.UntilAsync(() => Record.Exception(() => Directory.Move(_destination, $"{_destination}.away")) is null);
+        await _log.AwaitAsync("The continuous backup failed");
+        Directory.Move($"{_destination}.away", _destination);
+        await PutAndAwaitSaveAsync("b");
+
+        Assert.DoesNotContain(_log.Lines, static line => line.Contains("is missing") || line.Contains("the base"));
+    }
+
+    [Fact]
+    public async Task Increments_continue_while_a_backup_is_written_and_move_to_its_folder()
+    {
+        await StartNodeAsync("--backup-interval=2s", "--backup-keep=1");
+        var (begun, release) = (new TaskCompletionSource(), new TaskCompletionSource());
+        _s3.Intercept = async (http, serve) =>
+        {
+            if (http.Request.Query.ContainsKey("partNumber") && begun.TrySetResult())
+            {
+                await release.Task;
+            }
+
+            await serve();
+        };
+        await begun.Task;
+        var first = Assert.Single(await ListAsync());
+
+        await PutAndAwaitSaveAsync("a");
+        Assert.Equal([first], await ListAsync());
+        release.SetResult();
+
+        await _log.AwaitAsync($"Deleted the backup {first}");
+        await StopNodeAsync();
+        Assert.Equal((2, 1), await MergeAsync());
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Clean_stop_saves_the_last_changes(bool isShared)
+    {
+        _destination = isShared ? Bucket : Path.Combine(_folder, "backups");
+        await StartNodeAsync("--backup-changes-interval=1h");
+        await AtNodeAsync("put", "a", "1");
+
+        await StopNodeAsync();
+
+        Assert.Equal((2, 1), await MergeAsync());
+    }
+
+    [Fact]
+    public async Task Stop_does_not_wait_for_a_destination_that_hangs()
+    {
+        await StartNodeAsync();
+        await PutAndAwaitSaveAsync("a");
+        _s3.Intercept = static (http, _) => Task.Delay(Timeout.Infinite, http.RequestAborted);
+        await AtNodeAsync("put", "b", "1");
+
+        await StopNodeAsync();
+
+        Assert.Single(_log.Lines, static line => line.Contains("after revision 2 were not backed up"));
+    }
+
+    [Fact]
+    public async Task Backup_of_another_cluster_is_reported_until_it_is_gone()
+    {
+        await StartNodeAsync("--backup-interval=1s");
+        var name = $"quorate-{7:x16}-{DateTime.UtcNow.AddSeconds(2):yyyyMMdd'T'HHmmss'Z'}-{7:x8}-r9.db";
+
+        _s3.Objects[$"p/{name}"] = [1];
+
+        await _log.AwaitAsync($"Another cluster has saved the backup {Bucket}/{name}");
+        Assert.Equal(0, (await AtNodeAsync("status", "--check")).ExitCode);
+        Assert.True(await HasWarningAsync());
+        _s3.Objects.TryRemove($"p/{name}", out _);
+        await Wait.UntilAsync(async () => !await HasWarningAsync());
+
+        async Task<bool> HasWarningAsync() => (await AtNodeAsync("status", "--json")).Out.Contains("Another cluster");
+    }
+
+    [Fact]
+    public async Task Key_that_is_no_secret_fails_the_check_but_keeps_working()
+    {
+        var key = Path.Combine(_folder, "backup.key");
+        await File.WriteAllTextAsync(key, $"{new string('#', 40)}\n{TestKey.Current.Text}\n");
+        await StartNodeAsync($"--backup-key-file={key}");
+        await PutAndAwaitSaveAsync("a");
+
+        var check = await AtNodeAsync("status", "--check", "--json");
+
+        Assert.Equal((1, true), (check.ExitCode, check.Out.Contains("backup_key_exposed")));
+        Assert.Contains(_log.Lines, static line => line.Contains("Others may be able to decrypt"));
+        Assert.Equal((2, 1), await MergeAsync("--backup-key-file", key));
     }
 
     [Fact]
@@ -125,11 +234,13 @@ public sealed class ContinuousBackupTests : IAsyncLifetime
         }
 
         Assert.InRange(Changes.Length, 51, int.MaxValue);
+        _s3.Uploads[increment.Replace(".inc", ".db")] = [];
 
         await StartNodeAsync("--backup-changes-interval=0", "--backup-interval=1s", "--backup-keep=1");
 
         await Wait.UntilAsync(async () => !(await ListAsync()).Contains(first));
         Assert.Empty(Changes);
+        Assert.DoesNotContain(_s3.Uploads.Keys, static key => key.Contains(".changes/"));
     }
 
     [Fact]
@@ -140,7 +251,7 @@ public sealed class ContinuousBackupTests : IAsyncLifetime
     private async Task<(long, int)> MergeAsync(params string[] key)
     {
         var output = Path.Combine(_folder, key is [] ? "merged.db" : "merged.db.gpg");
-        var merge = await RunAsync(["snapshot", "merge", (await ListAsync())[^1], output, .. key]);
+        var merge = await RunAsync(["snapshot", "merge", _destination, output, .. key]);
         Assert.True(merge.ExitCode == 0, merge.Error);
         var status = JsonNode.Parse((await RunAsync(["snapshot", "status", output, "--json", .. key])).Out)!;
         return ((long)status["revision"]!, (int)status["totalKey"]!);

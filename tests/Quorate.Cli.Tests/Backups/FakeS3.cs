@@ -127,8 +127,11 @@ internal sealed class FakeS3 : IAsyncDisposable
                 && string.CompareOrdinal(key, query[marker]) > 0
                 && !(query.ContainsKey("delimiter") && key[prefix.Length..].Contains('/')))
             .ToList();
+        var folders = keys.Where(key => key.StartsWith(prefix, StringComparison.Ordinal))
+            .Select(key => key[..(key.IndexOf('/', prefix.Length) + 1)]).Where(static folder => folder.Length > 0);
         return http.Response.WriteAsync(new XElement(
             "Result",
+            folders.Distinct().Select(folder => new XElement("CommonPrefixes", new XElement("Prefix", folder))),
             new XElement("IsTruncated", rest.Count > PageItems),
             new XElement(nextMarker, rest.Take(PageItems).LastOrDefault() ?? ""),
             rest.Take(PageItems).Select(key => new XElement(

@@ -39,7 +39,7 @@ public sealed class MergeTests : IDisposable
     [InlineData(-1, "1", "1:")]
     [InlineData(-1, "3", "3: a=1 b=2")]
     [InlineData(1, "4", "4: a=1 b=2 leased=x")]
-    [InlineData(-1, "2999-01-01T00:00:00Z", "7: b=4 c=3 leased=x")]
+    [InlineData(-1, "2027-01-03T00:00:00Z", "7: b=4 c=3 leased=x")]
     public async Task Stored_changes_are_merged_up_to_the_newest_a_named_file_or_a_point(
         int file, string? at, string expected)
     {
@@ -144,7 +144,13 @@ public sealed class MergeTests : IDisposable
         var run = await MergeAsync(_backup);
 
         Assert.Contains("has no changes", run.Error);
-        Assert.Equal(await File.ReadAllBytesAsync(_backup), await File.ReadAllBytesAsync(_output));
+        Assert.Equal(HashOf(_backup), HashOf(_output));
+
+        static uint HashOf(string path)
+        {
+            using var file = new RealFileSystem().Open(path, writable: false);
+            return new BackupFile(file).Hash;
+        }
     }
 
     [Fact]

@@ -280,7 +280,7 @@ public sealed class BackupRetentionTests : IAsyncLifetime
     {
         (_now, _destination.NextBytes) = (_now.AddHours(1), bytes);
         catalog.Refresh(_status, _now, CancellationToken.None);
-        catalog.Save(_status, _now, revision, [([], bytes)], CancellationToken.None);
+        catalog.Save(_status, _now, revision, [([], bytes)], onSaved: null, CancellationToken.None);
     }
 
     private sealed class Destination : IBackupDestination

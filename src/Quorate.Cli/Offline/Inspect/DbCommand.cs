@@ -73,7 +73,8 @@ internal static class DbCommand
     {
         if (!Directory.Exists(path))
         {
-            return new SnapshotInput(context, path, cipher).Use(backup => use(backup.State.Versions));
+            return new SnapshotInput(context, path, cipher)
+                .Use(Server.BackupChecks.None, backup => use(backup.ToState().Versions));
         }
 
         // Opening a data directory may write to it, for recovery or migration. OverlayFileSystem keeps the real files

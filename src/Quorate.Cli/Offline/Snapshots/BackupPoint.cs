@@ -14,6 +14,14 @@ internal sealed class BackupPoint(HistoryPoint point, CliContext context)
     public long? UnixMs { get; } = point.Time?.ToUnixTimeMilliseconds()
         ?? (context.Time.GetUtcNow().ToUnixTimeMilliseconds() - (long?)point.Age?.TotalMilliseconds);
 
+    public RestorePoint Point => new(Revision, UnixMs is { } ms ? DateTimeOffset.FromUnixTimeMilliseconds(ms) : null);
+
+    /// <summary>The option's value for a suggested command, which must mean the same point later.</summary>
+    public string Text => $"{(UnixMs is { } ms ? Show(ms) : point)}";
+
+    /// <summary>Whether a file may lack writes from before the point.</summary>
+    public bool IsAfter(ChainFile file) => Revision > file.Revision || Point.Time >= file.TakenAt;
+
     /// <summary>Returns the revision if the backup's history includes it.</summary>
     /// <exception cref="CommandException">It does not.</exception>
     public static long Require(long revision, BackupState backup, string option)

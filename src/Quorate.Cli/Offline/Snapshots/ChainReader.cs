@@ -12,10 +12,12 @@ namespace Quorate.Cli.Offline.Snapshots;
 /// </summary>
 /// <param name="context">The process.</param>
 /// <param name="request">The arguments of the merge.</param>
+/// <param name="source">The backup, or a file in its changes folder.</param>
 /// <param name="folder">The changes folder.</param>
 /// <param name="names">Its files, oldest first.</param>
 internal sealed class ChainReader(
-    CliContext context, MergeRequest request, ChangesFolder folder, List<ChangesName> names) : IDisposable
+    CliContext context, MergeRequest request, string source, ChangesFolder folder, List<ChangesName> names)
+    : IDisposable
 {
     private readonly HashSet<ChangesName> _unread = [.. names];
     private readonly List<IncrementFile> _newestFirst = [];
@@ -63,6 +65,15 @@ internal sealed class ChainReader(
         }
     }
 
+    // The choice of a file relies on its name.
+    private static void CheckRevision(long? named, long actual)
+    {
+        if (named is not null && named != actual)
+        {
+            throw new InvalidDataException($"it holds revision {actual}, but its name says {named}");
+        }
+    }
+
     private int CountIncrementsUpTo(ChangesName last) =>
         names.TakeWhile(name => name != last).Append(last).Reverse().TakeWhile(static name => !name.IsBase).Count();
 
@@ -76,6 +87,7 @@ internal sealed class ChainReader(
             var increment = new IncrementFile(copy);
             _newestFirst.Add(increment);
             var parent = increment.ReadParent();
+            CheckRevision(name.Revision, increment.ReadRevision());
             return ChangesName.Parse(parent.Name) is not null || BackupName.Parse(parent.Name) is not null
                 ? parent
                 : throw new InvalidDataException("the name of its parent is invalid");
@@ -86,15 +98,17 @@ internal sealed class ChainReader(
     {
         // The user's path is preferred, because the backup may have been decrypted or decompressed by hand.
         var backup = folder.Named is null || baseName is not null
-            ? request.Source
+            ? source
             : folder.PathOf(BackupName.Parse(link!.Name)!);
         var input = baseName is null ? request.InputOf(backup, ifDamaged: null, context) : InputOf(baseName);
         var file = _first = input.Open();
         return input.Check(() =>
         {
             using var progress = ProgressDisplay.Start(context, "checking");
-            var opened = new BackupFile(file);
-            CheckLink(link, BackupFile.VerifyDigest(file, done => progress.Report("verifying", done, file.Length)));
+            var opened = new BackupFile(file, BackupChecks.Digest, CancellationToken.None);
+            CheckLink(link, opened.ReadDigest());
+            CheckRevision(
+                baseName?.Revision ?? BackupName.Parse(Path.GetFileName(backup))?.Revision, opened.Revision.Value);
             return opened.State;
         });
     }

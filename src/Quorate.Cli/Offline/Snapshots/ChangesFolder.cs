@@ -57,7 +57,7 @@ internal sealed class ChangesFolder : IDisposable
             {
                 // The key may have been rotated since the backup.
                 var merge = new MergeRequest(
-                    source, MergeRequest.DefaultOutput(cipher is not null || newest.KeyId is not null), cipher,
+                    MergeRequest.DefaultOutput(cipher is not null || newest.KeyId is not null), cipher,
                     newest.KeyId is null || newest.KeyId == cipher?.KeyId ? keyFile : $"FILE-OF-KEY-{newest.KeyId}");
                 var from = folder.Named is null ? source : folder.PathOf(newest);
                 context.Error.WriteLine(TerminalText.Escape(
@@ -72,34 +72,33 @@ internal sealed class ChangesFolder : IDisposable
         }
     }
 
-    public string PathOf(ChangesName name) => _folder.PathOf(name.ToString());
-
-    /// <summary>The path of a backup that is beside the folder.</summary>
-    public string PathOf(BackupName name) => _parent.PathOf(name.ToString());
-
-    /// <exception cref="CommandException">The folder cannot be listed.</exception>
-    public IReadOnlyList<StoredFile> List() => List(_folder);
-
-    /// <summary>Lists the place of the backup.</summary>
-    public IReadOnlyList<StoredFile> ListBeside() => List(_parent);
-
-    public IReadOnlyList<StoredFile> ListChangesOf(BackupName backup) => List(_parent.ChangesOf(backup.ToString()));
-
-    public Stream Open(ChangesName name) => _folder is S3Destination bucket
-        ? bucket.Open(name.ToString(), CancellationToken.None)
-        : new FileStream(PathOf(name), FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete);
-
-    public void Dispose() => _parent.Dispose();
-
-    private static IReadOnlyList<StoredFile> List(IBackupDestination place)
+    /// <summary>Turns a destination's failure into an error for the user.</summary>
+    public static T Ask<T>(Func<T> list)
     {
         try
         {
-            return place.List(CancellationToken.None);
+            return list();
         }
         catch (Exception fault) when (fault is IOException or UnauthorizedAccessException)
         {
             throw new CommandException(fault.Message);
         }
     }
+
+    public string PathOf(ChangesName name) => _folder.PathOf(name.ToString());
+
+    /// <summary>The path of a backup that is beside the folder.</summary>
+    public string PathOf(BackupName name) => _parent.PathOf(name.ToString());
+
+    /// <exception cref="CommandException">The folder cannot be listed.</exception>
+    public IReadOnlyList<StoredFile> List() => Ask(() => _folder.List(CancellationToken.None));
+
+    /// <summary>Lists the chains in the place of the backup.</summary>
+    public List<BackupChain> ListChains() => Ask(() => BackupChain.List(_parent, CancellationToken.None).Chains);
+
+    public Stream Open(ChangesName name) => _folder is S3Destination bucket
+        ? bucket.Open(name.ToString(), CancellationToken.None)
+        : new FileStream(PathOf(name), FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete);
+
+    public void Dispose() => _parent.Dispose();
 }

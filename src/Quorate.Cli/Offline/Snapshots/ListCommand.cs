@@ -4,7 +4,6 @@ using Quorate.Cli.Ctl.Printing;
 using Quorate.Cli.Errors;
 using Quorate.Cli.Parsing;
 using Quorate.Cli.Platform;
-using Quorate.Cli.S3;
 using Quorate.Cli.Text;
 using Quorate.Server;
 
@@ -40,17 +39,13 @@ internal static class ListCommand
 
     private static Backup[] Find(string location, CliContext context)
     {
-        using IBackupDestination destination = BackupUrl.IsUrl(location)
-            ? new S3Destination(S3Url.Parse(location), S3Settings.Read(context.Environment))
-            : Directory.Exists(location) ? new BackupDirectory(location, BackupContent.Unencrypted)
-            : throw new CommandException($"directory not found: {location}") { Code = "not_found" };
+        using var destination = BackupSources.Open(location, context);
         try
         {
             return
             [
                 .. from file in destination.List(CancellationToken.None)
-                   where file.Name.Split('.')
-                       is [_, .., "db"] or [_, .., "db", "gz" or "gpg"] or [_, .., "db", "gz", "gpg"]
+                   where BackupName.HasSuffix(file.Name)
                    let name = BackupName.Parse(file.Name)
                    let time = (name?.TakenAt ?? file.ModifiedAt).UtcDateTime
                    orderby time, name?.Revision, file.Name

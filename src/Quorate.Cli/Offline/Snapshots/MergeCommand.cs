@@ -14,111 +14,86 @@ using Command = System.CommandLine.Command;
 namespace Quorate.Cli.Offline.Snapshots;
 
 /// <summary>
-/// <c>quorate snapshot merge BACKUP OUTPUT</c>: combines a backup and the changes since into an ordinary backup.
+/// <c>quorate snapshot merge SOURCE... OUTPUT</c>: combines a backup and the changes since into an ordinary backup.
 /// </summary>
 internal static class MergeCommand
 {
-    private const string AtOption = "--at";
-
     public static Command Create(CliContext context)
     {
-        var source = new Argument<string>("BACKUP")
+        var source = BackupSources.CreateArgument();
+        source.CustomParser = static result =>
         {
-            Description = "A backup, or the last file to merge from its .changes folder; a path or s3://BUCKET/KEY.",
+            // Leave the last word for OUTPUT.
+            result.OnlyTake(Math.Max(1, result.Tokens.Count - 1));
+            return [.. result.Tokens.Select(static token => token.Value)];
         };
         var output = new Argument<string>("OUTPUT")
         {
             Description = "The backup to write: a file, s3://BUCKET/KEY, or - for a pipe; *.gz is compressed.",
         };
-        var at = PointOption.Create(AtOption, $"Stop at {PointOption.Forms}. [default: the newest change]");
+        var at = PointOption.Create(OpenChain.AtOption, $"Stop at {PointOption.Forms}. [default: the newest change]");
         var key = BackupKeyOption.ForMerging();
         var json = new Option<bool>("--json") { Description = "Print one JSON object." };
-        CommandParser.RejectEmpty(source);
         CommandParser.RejectEmpty(output);
-        var command = new Command("merge", "Combine a backup and the changes that were saved since into one backup.")
+        var command = new Command("merge", "Write the newest saved state, or that of a point, as one backup.")
         {
             source, output, at, key, json,
         };
         OfflineCommand.SetBody(command, context, parsed =>
         {
-            var request = new MergeRequest(
-                HomePath.Expand(parsed.GetRequiredValue(source), context.Environment),
-                HomePath.Expand(parsed.GetRequiredValue(output), context.Environment), key.Load(parsed, context),
-                parsed.GetValue(key));
-            request.Validate();
-            var point = parsed.GetValue(at) is { } given ? new BackupPoint(given, context) : null;
-            Run(context, request, point, parsed.GetValue(json));
+            var sources = BackupSources.Read(parsed.GetRequiredValue(source), context);
+            var target = HomePath.Expand(parsed.GetRequiredValue(output), context.Environment);
+            var request = new MergeRequest(target, key.Load(parsed, context), parsed.GetValue(key));
+            ValidateOutput(target, sources);
+            Run(context, request, sources, ReadPoint(parsed.GetValue(at), context), parsed.GetValue(json));
             return ExitCodes.Ok;
         });
         return command;
     }
 
-    private static void Run(CliContext context, MergeRequest request, BackupPoint? point, bool wantsJson)
+    private static BackupPoint? ReadPoint(Client.HistoryPoint? given, CliContext context)
     {
-        using var output = request.Guard(() => new SnapshotOutput(request.Output, request.Cipher, context));
-        using var folder = new ChangesFolder(request.Source, context);
-        var files = folder.List();
-        var names = ChangesName.Of(files);
-        var backup = BackupName.Parse(Path.GetFileName(request.Source));
-        var last = folder.Named ?? FindLast(backup, names, point);
-        using var chain = new ChainReader(context, request, folder, names);
-        var merged = request.Guard(() => chain.Read(last));
-        var revision = request.Guard(() => point is null ? merged.Revision.Value : Resolve(point));
-        Write(context, request, output, merged, new Revision(revision));
-
-        var result = new Result(request.Output, revision, chain.Increments, last?.TakenAt ?? backup?.TakenAt)
+        var point = given is { } value ? new BackupPoint(value, context) : null;
+        if (point?.Point.Time > context.Time.GetUtcNow())
         {
-            Source = last is null ? request.Source : folder.PathOf(last),
-            HasBase = chain.HasBase,
-        };
-        var writer = output.IsStandardOutput ? context.Error : context.Out;
-        writer.WriteLine(wantsJson ? result.ToJson() : TerminalText.Escape(result.Describe()));
-        var notes = new MergeNotes(folder, files, source => request.Suggest(source, context));
-        var others = point is null && folder.Named is null && result.TakenAt is { } takenAt
-            ? notes.OfOtherBackups(revision, takenAt)
-            : [];
-        foreach (var note in notes.OfFolder().Concat(others))
-        {
-            context.Error.WriteLine(TerminalText.Escape($"note: {note}"));
+            throw CommandException.Usage(
+                $"{OpenChain.AtOption} {point.Text} is in the future; check its time zone, or omit it for the newest "
+                + "state");
         }
 
-        long Resolve(BackupPoint at)
-        {
-            if (at.Revision > merged.Revision.Value)
-            {
-                throw CommandException.Usage($"{AtOption} {at.Revision} is after the last revision, {merged.Revision}");
-            }
+        return point?.Point == default(RestorePoint) ? null : point;
+    }
 
-            try
-            {
-                return at.Resolve(merged, AtOption, static _ => "");
-            }
-            catch (CommandException outside)
-            {
-                // The store was compacted beyond the point by the time of that file.
-                var advice = names.TakeWhile(name => last is not null && name != last).LastOrDefault() is { } earlier
-                    ? $"for the last state before that, at revision {earlier.Revision}, run "
-                        + $"`{request.Suggest(folder.PathOf(earlier), context)}`"
-                    : last is null ? "use an earlier backup" : "restore the backup itself for the state before that";
-                throw CommandException.Usage($"{outside.Message}; {advice}");
-            }
+    private static void ValidateOutput(string output, string[] sources)
+    {
+        var name = Path.GetFileName(output);
+        var isPath = SnapshotInput.IsPath(output);
+        if (isPath && Directory.Exists(output))
+        {
+            throw CommandException.Usage($"{output} is a directory; the last argument is the file to write");
+        }
+
+        var isSource = sources.Any(source => isPath && SnapshotInput.IsPath(source)
+            ? Path.GetFullPath(source) == Path.GetFullPath(output)
+            : source == output);
+        if (isSource || BackupName.Parse(name) is not null || ChangesName.Parse(name) is not null)
+        {
+            throw CommandException.Usage(
+                $"OUTPUT would replace a backup that its changes need: instead of {name}, use merged.db");
         }
     }
 
-    // Returns the first file that reaches the point, or else the newest one. Null stands for the backup itself.
-    private static ChangesName? FindLast(BackupName? backup, List<ChangesName> names, BackupPoint? point)
+    private static void Run(
+        CliContext context, MergeRequest request, string[] sources, BackupPoint? point, bool wantsJson)
     {
-        if (backup is not null && Reaches(backup.Revision, backup.TakenAt))
-        {
-            return null;
-        }
+        using var output = request.Guard(() => new SnapshotOutput(request.Output!, request.Cipher, context));
+        using var chosen = ChosenChain.Open(sources, point, request, context);
+        var chain = chosen.Chain;
+        Write(context, request, output, chain.State, new Revision(chain.Revision));
 
-        // After a rollback, a revision occurs twice.
-        var candidates = point?.Revision is null ? names : names[MergeNotes.FindLastBranch(names)..];
-        return candidates.Find(name => Reaches(name.Revision, name.TakenAt)) ?? names.LastOrDefault();
-
-        bool Reaches(long revision, DateTimeOffset takenAt) =>
-            revision >= point?.Revision || takenAt.ToUnixTimeMilliseconds() > point?.UnixMs;
+        var writer = output.IsStandardOutput ? context.Error : context.Out;
+        writer.WriteLine(wantsJson ? ToJson(request.Output!, chosen) : TerminalText.Escape(Describe(request, chain)));
+        chosen.PrintNotes(context);
     }
 
     private static void Write(
@@ -162,28 +137,21 @@ internal static class MergeCommand
         }
     }
 
-    // TakenAt is that of the last file, and is unknown for a backup that was not scheduled.
-    private sealed record Result(string Path, long Revision, int Increments, DateTimeOffset? TakenAt)
+    private static string Describe(MergeRequest request, OpenChain chain) =>
+        $"Merged {(chain.HasBase ? "a base" : "the backup")} and {Plural.Of(chain.Increments, "increment")} into "
+        + $"{(request.Output == "-" ? "standard output" : request.Output)} at revision {chain.Revision}"
+        + (chain.TakenAt is { } time ? $"; the last file is from {time.UtcDateTime:s}Z" : "");
+
+    private static string ToJson(string output, ChosenChain chosen) => EtcdJson.Object(json =>
     {
-        public required string Source { get; init; }
-
-        public required bool HasBase { get; init; }
-
-        public string Describe() =>
-            $"Merged {(HasBase ? "a base" : "the backup")} and {Plural.Of(Increments, "increment")} into "
-            + $"{(Path == "-" ? "standard output" : Path)} at revision {Revision}"
-            + (TakenAt is { } time ? $"; the last file is from {time.UtcDateTime:s}Z" : "");
-
-        public string ToJson() => EtcdJson.Object(json =>
+        var chain = chosen.Chain;
+        json.WriteString("path", output);
+        json.WriteNumber("revision", chain.Revision);
+        json.WriteNumber("increments", chain.Increments);
+        json.WriteString("source", chain.Source);
+        if (chain.TakenAt is { } time)
         {
-            json.WriteString("path", Path);
-            json.WriteNumber("revision", Revision);
-            json.WriteNumber("increments", Increments);
-            json.WriteString("source", Source);
-            if (TakenAt is { } time)
-            {
-                json.WriteString("takenAt", $"{time.UtcDateTime:s}Z");
-            }
-        });
-    }
+            json.WriteString("takenAt", $"{time.UtcDateTime:s}Z");
+        }
+    });
 }

@@ -41,12 +41,12 @@ internal static class RestoreCommand
             var path = HomePath.Expand(parsed.GetRequiredValue(file), context.Environment);
             var member = options.ReadMember(parsed, context);
             var cipher = key.Load(parsed, context);
-            return new SnapshotInput(context, path, cipher, member.DataDirectory).Use(backup =>
+            return new SnapshotInput(context, path, cipher, member.DataDirectory).Use(BackupChecks.Digest, backup =>
             {
                 var state = options.ReadState(parsed, backup.State, context);
                 if (!parsed.GetValue(skip))
                 {
-                    Verify(context, backup, path);
+                    Verify(backup, path);
                 }
 
                 var cluster = Restore(context, state, member);
@@ -77,7 +77,7 @@ internal static class RestoreCommand
         return command;
     }
 
-    private static void Verify(CliContext context, BackupFile backup, string path)
+    private static void Verify(BackupFile backup, string path)
     {
         if (!backup.HasDigest)
         {
@@ -85,8 +85,7 @@ internal static class RestoreCommand
                 $"{path} has no sha256 checksum; if it was copied from a data directory, add --skip-hash-check");
         }
 
-        using var progress = new ProgressDisplay(context);
-        backup.VerifyDigest(done => progress.Report("verifying", done, backup.Bytes));
+        backup.VerifyDigest();
     }
 
     private static RecoveredCluster Restore(CliContext context, StateImport state, MemberOptions member)

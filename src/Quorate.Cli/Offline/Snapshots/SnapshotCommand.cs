@@ -6,7 +6,6 @@ using Quorate.Cli.Encryption;
 using Quorate.Cli.Errors;
 using Quorate.Cli.Parsing;
 using Quorate.Cli.Platform;
-using Quorate.Cli.Terminal;
 using Quorate.Server;
 
 namespace Quorate.Cli.Offline.Snapshots;
@@ -18,7 +17,8 @@ internal static class SnapshotCommand
         new("snapshot", "Save, inspect and restore backups in etcd's snapshot format.")
         {
             SaveCommand.Create(context), ListCommand.Create(context), CreateStatus(context),
-            MembersCommand.Create(context), MergeCommand.Create(context), RestoreCommand.Create(context),
+            MembersCommand.Create(context), VerifyCommand.Create(context), MergeCommand.Create(context),
+            RestoreCommand.Create(context),
         };
 
     private static Command CreateStatus(CliContext context)
@@ -30,9 +30,10 @@ internal static class SnapshotCommand
             file, key,
         };
         options.AddFormsTo(command);
-        OfflineCommand.SetBody(command, context, parsed => InputOf(parsed).Use(backup =>
+        const BackupChecks Checks = BackupChecks.Digest | BackupChecks.KeyCount;
+        OfflineCommand.SetBody(command, context, parsed => InputOf(parsed).Use(Checks, backup =>
         {
-            var keys = ProgressDisplay.During(context, "verifying", () => VerifyAndCountKeys(backup));
+            var keys = VerifyAndCountKeys(backup);
             StatusListing(keys).Print(context, options.FormOf(parsed.CommandResult), [backup]);
             return ExitCodes.Ok;
         }));

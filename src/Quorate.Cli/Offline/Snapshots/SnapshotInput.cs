@@ -56,15 +56,15 @@ internal sealed class SnapshotInput(
     /// Opens the snapshot and passes it to <c>use</c>. If the content is invalid, the error says where the snapshot was
     /// read from.
     /// </summary>
-    public int Use(Func<BackupFile, int> use) =>
-        UseFile(file => use(ProgressDisplay.During(context, "checking", () => new BackupFile(file))));
+    public int Use(BackupChecks checks, Func<BackupFile, int> use) => UseFile(file =>
+        use(ProgressDisplay.During(context, "checking", () => new BackupFile(file, checks, CancellationToken.None))));
 
     /// <summary>Like <see cref="Use"/>, but passes the decrypted and uncompressed file.</summary>
     public int UseFile(Func<IFile, int> use)
     {
         if (ChangesName.Parse(Path.GetFileName(source)) is { IsBase: false })
         {
-            var merge = new MergeRequest(source, MergeRequest.DefaultOutput(cipher is not null), cipher, KeyFile: null);
+            var merge = new MergeRequest(MergeRequest.DefaultOutput(cipher is not null), cipher, KeyFile: null);
             throw new CommandException(
                 $"{Name} is an increment: first turn it into a backup with `{merge.Suggest(source, context)}`");
         }
@@ -164,11 +164,16 @@ internal sealed class SnapshotInput(
             : Copy(file);
     }
 
-    private CommandException NotOneFile() => new(
-        $"{source} is not a file: choose one from `{ShellLine.Of(context.Called, ["snapshot", "list", source])}`")
+    private CommandException NotOneFile()
     {
-        Code = "not_found",
-    };
+        var merge = new MergeRequest(MergeRequest.DefaultOutput(cipher is not null), cipher, KeyFile: null);
+        return new(
+            $"{source} is not a file: get the newest state there with `{merge.Suggest(source, context)}`, or choose a "
+            + $"file from `{ShellLine.Of(context.Called, ["snapshot", "list", source])}`")
+        {
+            Code = "not_found",
+        };
+    }
 
     private CommandException NoKey() => new(
         $"{Name} is encrypted{(KeyIdInName is { } id ? $" with the key {id}" : "")}: add --{BackupKeyFile.Flag} FILE");

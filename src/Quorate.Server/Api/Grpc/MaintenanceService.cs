@@ -13,6 +13,9 @@ namespace Quorate.Server.Api.Grpc;
 /// <summary>etcd's Maintenance service.</summary>
 internal sealed class MaintenanceService(ServiceLayer services, GrpcCalls calls) : Maintenance.MaintenanceBase
 {
+    // As in etcd. A client times out if one message takes too long, so larger ones would fail on a slow link.
+    private const int SnapshotMessageBytes = 32 << 10;
+
     // The smallest database size that is reported. etcdctl divides by this size, which is never zero in etcd.
     private const long DbBytesMin = 4096;
 
@@ -121,13 +124,19 @@ internal sealed class MaintenanceService(ServiceLayer services, GrpcCalls calls)
             using var pieces = backup.Read(ends).GetEnumerator();
             while (calls.Settle(await services.Kv.Values.ScanAsync(pieces.MoveNext, ends)))
             {
-                var response = new SnapshotResponse
+                var (bytes, remaining) = pieces.Current;
+                for (var at = 0; at < bytes.Length; at += SnapshotMessageBytes)
                 {
-                    Blob = UnsafeByteOperations.UnsafeWrap(pieces.Current.Bytes),
-                    RemainingBytes = (ulong)pieces.Current.Remaining,
-                    Version = version,
-                };
-                await responseStream.WriteAsync(response, ends);
+                    // The bytes are copied, because an in-process client reads the message later.
+                    var count = Math.Min(SnapshotMessageBytes, bytes.Length - at);
+                    var response = new SnapshotResponse
+                    {
+                        Blob = ByteString.CopyFrom(bytes, at, count),
+                        RemainingBytes = (ulong)(remaining + bytes.Length - at - count),
+                        Version = version,
+                    };
+                    await responseStream.WriteAsync(response, ends);
+                }
             }
         });
 

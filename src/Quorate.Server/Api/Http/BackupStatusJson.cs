@@ -1,11 +1,9 @@
-using Quorate.Server.Services;
-
 namespace Quorate.Server.Api.Http;
 
 /// <summary>Scheduled backups in <c>GET /status</c>.</summary>
 internal sealed record BackupStatusJson(
     string Destination, bool Standby, SavedBackupJson? Latest, long Failures, string? Error, bool Overdue,
-    string? KeyId, BackupChangesJson? Changes)
+    string? KeyId, BackupChangesJson? Changes, bool KeyExposed)
 {
     public static BackupStatusJson Of(BackupScheduler backups) => new(
         backups.Destination.PathOf(""), backups.IsStandby,
@@ -13,7 +11,7 @@ internal sealed record BackupStatusJson(
             backups.Destination.PathOf(latest.Name.ToString()), $"{latest.Name.TakenAt.UtcDateTime:s}Z",
             (long)backups.AgeOf(latest).TotalSeconds, latest.Name.Revision, latest.Bytes),
         backups.Failures, backups.Error, backups.IsOverdue || backups.Changes?.IsOverdue == true, backups.KeyId,
-        backups.Changes is { } changes ? BackupChangesJson.Of(changes) : null);
+        backups.Changes is { } changes ? BackupChangesJson.Of(changes) : null, backups.KeyExposure is not null);
 
     /// <summary>Null unless backups need attention.</summary>
     public static string? WarningOf(BackupScheduler? backups)

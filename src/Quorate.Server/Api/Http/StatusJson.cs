@@ -129,6 +129,8 @@ internal sealed class StatusJson
                 (ProblemKind.PutsStalled, PutsStalled ? WriteThrottle.StallWarning : null),
                 (ProblemKind.ElectionTimeoutShort, RoundTripWarning()),
                 (ProblemKind.BackupFailing, BackupStatusJson.WarningOf(_services.Backups)),
+                (ProblemKind.BackupKeyExposed, _services.Backups?.KeyExposure),
+                (ProblemKind.BackupsShared, _services.Backups?.OtherCluster),
                 (ProblemKind.AuditFailing, AuditWarning()),
                 (ProblemKind.WalGap, WalGap),
                 (ProblemKind.Insecure, _security?.Exposure),

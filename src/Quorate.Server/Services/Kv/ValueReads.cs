@@ -149,13 +149,6 @@ internal sealed class ValueReads(WorkScheduler scheduler, TimeProvider time, ILo
         return Failures.DiskError;
     }
 
-    /// <summary>Logs that a backup leaves out the history before a revision, because it is damaged.</summary>
-    public void ReportShortenedBackup(Revision start) => logger.BackupShortened(start.Value);
-
-    /// <summary>Logs that a backup was aborted to free memory.</summary>
-    public void ReportAbortedBackup(Revision revision) =>
-        logger.BackupAborted(revision.Value, Failures.BackupAborted.Message);
-
     private static Outcome<T> RunWithoutBlocking<TState, T>(TState state, Func<TState, Outcome<T>> read)
     {
         using var scope = BlockingReads.Forbid();

@@ -1,3 +1,4 @@
+using Microsoft.Extensions.Logging;
 using Quorate.Mvcc;
 using Quorate.Node;
 using Quorate.Raft;
@@ -6,7 +7,7 @@ using static Quorate.Server.Services.AdminReasons;
 namespace Quorate.Server.Services;
 
 /// <summary>Backups, defragmentation, and etcd's downgrade workflow.</summary>
-internal sealed class MaintenanceCalls(IHostedMember member, Authorizer auth, KvCalls kv)
+internal sealed class MaintenanceCalls(IHostedMember member, Authorizer auth, KvCalls kv, ILogger logger)
 {
     /// <summary>The etcd API version. Clients use it to decide which features are available.</summary>
     public static readonly Version ApiVersion = new(ProductVersion.Etcd);
@@ -33,7 +34,7 @@ internal sealed class MaintenanceCalls(IHostedMember member, Authorizer auth, Kv
             return error;
         }
 
-        return new OpenBackup(view, member, kv.Values);
+        return new OpenBackup(view, member, logger);
     }
 
     /// <summary>

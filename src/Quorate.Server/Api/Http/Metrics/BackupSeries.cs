@@ -1,5 +1,3 @@
-using Quorate.Server.Services;
-
 namespace Quorate.Server.Api.Http.Metrics;
 
 /// <summary>The metrics of scheduled backups.</summary>

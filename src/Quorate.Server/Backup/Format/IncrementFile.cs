@@ -35,7 +35,7 @@ internal sealed class IncrementFile(IFile file)
             view.CompactRevision <= after && after <= view.Revision,
             $"an increment after {after} cannot be read from revisions {view.CompactRevision} to {view.Revision}");
         byte[] link = [.. parent.Digest.Span, .. Encoding.UTF8.GetBytes(parent.Name)];
-        var versions = view.ReadVersions((_, _) => !isOutline, firstRevision: after.Next.Value);
+        var versions = view.ScanVersions(withValues: !isOutline, VersionSet.Uncompacted, after.Next.Value);
         var stamps = StampList.Read(view, after.Next.Value);
         BoltBucket[] tables =
         [
@@ -78,6 +78,13 @@ internal sealed class IncrementFile(IFile file)
         IEnumerable<BoltEntry> Join(string bucket) => increments.SelectMany(increment => increment.EntriesOf(bucket));
     }
 
+    /// <summary>Returns the tables and only this file's own versions.</summary>
+    public BackupState ReadOwnState() =>
+        new([new(BackupSchema.Keys, EntriesOf(ChangesBucket)), .. ReadBuckets()], hash: 0);
+
+    /// <summary>The store's revision, which is that of the parent if the increment has no versions.</summary>
+    public long ReadRevision() => BackupExtras.RevisionOf(EntriesOf(BackupExtras.Origin).FirstOrDefault());
+
     public IncrementParent ReadParent()
     {
         var entries = EntriesOf(ParentBucket).ToList();
@@ -90,7 +97,8 @@ internal sealed class IncrementFile(IFile file)
         return new(Encoding.UTF8.GetString(link.Span[SHA256.HashSizeInBytes..]), link[..SHA256.HashSizeInBytes]);
     }
 
-    private IReadOnlyList<BoltBucket> ReadBuckets() => new BoltReader(file).Buckets;
+    private IReadOnlyList<BoltBucket> ReadBuckets() =>
+        new BoltReader(file, ChangesBucket, CancellationToken.None).Buckets;
 
     private IEnumerable<BoltEntry> EntriesOf(string name) =>
         ReadBuckets().FirstOrDefault(bucket => bucket.Name == name)?.Entries ?? [];

@@ -27,11 +27,14 @@ internal interface IBackupDestination : IDisposable
     IBackupDestination ChangesOf(string backup);
 
     /// <summary>Removes what is left of a changes folder whose files have been deleted.</summary>
-    void RemoveIfEmpty()
+    void RemoveLeftovers(CancellationToken cancellationToken)
     {
     }
 
     IReadOnlyList<StoredFile> List(CancellationToken cancellationToken);
+
+    /// <summary>Lists the names of the folders that are directly in the destination.</summary>
+    IReadOnlyList<string> ListFolders(CancellationToken cancellationToken) => [];
 
     /// <summary>
     /// Stores a backup, verifies it by reading it back, and returns its size. An incomplete backup never appears under

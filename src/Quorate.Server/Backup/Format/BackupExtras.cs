@@ -56,9 +56,13 @@ internal static class BackupExtras
     /// written or compacted keys, because etcd does not update those buckets.
     /// </summary>
     public static bool AreStale(BoltEntry origin, Revision revision, Revision compact) =>
+        revision.Value > RevisionOf(origin)
+        || compact.Value != BinaryPrimitives.ReadInt64BigEndian(origin.Value.Span[sizeof(long)..]);
+
+    /// <summary>The revision at which the additional buckets were written.</summary>
+    public static long RevisionOf(BoltEntry origin) =>
         origin.Key.Span.SequenceEqual(VersionKey) && origin.Value.Length == 2 * sizeof(long)
-            ? revision.Value > BinaryPrimitives.ReadInt64BigEndian(origin.Value.Span)
-                || compact.Value != BinaryPrimitives.ReadInt64BigEndian(origin.Value.Span[sizeof(long)..])
+            ? BinaryPrimitives.ReadInt64BigEndian(origin.Value.Span)
             : throw new InvalidDataException($"its bucket '{Origin}' is damaged, or from a newer version of Quorate");
 
     /// <exception cref="StateFormatException">A row is invalid.</exception>

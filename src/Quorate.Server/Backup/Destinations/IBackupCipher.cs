@@ -9,6 +9,12 @@ internal interface IBackupCipher
     /// <summary>Eight hexadecimal digits that identify the key, and are safe to show.</summary>
     string KeyId { get; }
 
+    /// <summary>Why others may know the key, as a clause about its file; null if it seems to be a secret.</summary>
+    string? Exposure => null;
+
+    /// <summary>Whether the key's file has further lines, which are ignored.</summary>
+    bool HasIgnoredLines => false;
+
     /// <summary>Encrypts what <paramref name="write"/> writes. If that throws, the output stays incomplete.</summary>
     void Encrypt(Stream target, Action<Stream> write);
 

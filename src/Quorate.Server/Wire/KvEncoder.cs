@@ -2,7 +2,7 @@ using System.Numerics;
 using System.Runtime.CompilerServices;
 using Quorate.Mvcc;
 
-namespace Quorate.Server.Api.Grpc.Marshalling;
+namespace Quorate.Server;
 
 /// <summary>
 /// Encodes key-values as the <c>kvs</c> field of a RangeResponse. In protobuf, each field is a tag (field number and
@@ -10,10 +10,11 @@ namespace Quorate.Server.Api.Grpc.Marshalling;
 /// </summary>
 internal ref struct KvEncoder(Span<byte> output)
 {
+    public const byte Key = (1 << 3) | Bytes, Value = (5 << 3) | Bytes;
+    public const byte CreateRevision = 2 << 3, ModRevision = 3 << 3, Version = 4 << 3, Lease = 6 << 3;
+
     private const int Bytes = 2;
     private const byte Kvs = (2 << 3) | Bytes;
-    private const byte Key = (1 << 3) | Bytes, Value = (5 << 3) | Bytes;
-    private const byte CreateRevision = 2 << 3, ModRevision = 3 << 3, Version = 4 << 3, Lease = 6 << 3;
 
     private readonly Span<byte> _output = output;
     private int _at;

@@ -18,6 +18,15 @@ internal sealed class BackupContent(IBackupCipher? cipher)
     /// <summary>The id of the key; null without encryption.</summary>
     public string? KeyId => cipher?.KeyId;
 
+    /// <summary>A warning that the key is no secret; null if it seems to be one.</summary>
+    public string? KeyExposure => cipher?.Exposure is { } cause
+        ? $"Others may be able to decrypt the backups, because --backup-key-file {cause}. Rotate the key, and keep "
+            + "the old file for the existing backups."
+        : null;
+
+    /// <inheritdoc cref="IBackupCipher.HasIgnoredLines"/>
+    public bool HasIgnoredKeyLines => cipher?.HasIgnoredLines == true;
+
     public static bool IsEncrypted(string name) => name.EndsWith(EncryptedSuffix, StringComparison.OrdinalIgnoreCase);
 
     /// <summary>Whether a backup of this name is stored as it is, neither compressed nor encrypted.</summary>

@@ -17,12 +17,12 @@ internal sealed class BackupState
 
     private readonly IReadOnlyList<BoltBucket> _buckets;
     private readonly uint _hash;
-    private readonly ReadOnlyMemory<byte> _marker;
     private readonly bool _hasExtras;
 
     /// <param name="buckets">The buckets, which are read again for each enumeration.</param>
     /// <param name="hash">Identifies the state, and determines the id of a cluster that is restored from it.</param>
-    public BackupState(IReadOnlyList<BoltBucket> buckets, uint hash)
+    /// <param name="keys">The summary of the key bucket, if the caller has read that already.</param>
+    public BackupState(IReadOnlyList<BoltBucket> buckets, uint hash, KeyBucketSummary? keys = null)
     {
         _buckets = buckets;
         _hash = hash;
@@ -32,15 +32,9 @@ internal sealed class BackupState
         // revision. The code below therefore also uses CompactRevision as a lower bound.
         CompactRevision = new[] { BackupSchema.FinishedCompaction, BackupSchema.ScheduledCompaction }
             .Max(name => RevisionOf(Find(BackupSchema.Meta, name)));
-        var newest = ReadOnlyMemory<byte>.Empty;
-        foreach (var entry in EntriesOf(BackupSchema.Keys))
-        {
-            // Each restore with --bump-revision adds an empty entry (a marker) to raise the revision. etcd treats the
-            // markers as versions of one key, so the last marker supersedes the others.
-            (newest, _marker) = (entry.Key, BackupSchema.IsBumpMarker(entry) ? entry.Key : _marker);
-        }
-
-        Revision = new[] { Revision.Empty, CompactRevision, RevisionOf(newest.Span) }.Max();
+        keys ??= KeyBucketSummary.Of(EntriesOf(BackupSchema.Keys));
+        BumpMarker = keys.Marker;
+        Revision = new[] { Revision.Empty, CompactRevision, keys.Newest }.Max();
         var origin = EntriesOf(BackupExtras.Origin).ToList();
         HasStaleExtras = origin.Exists(entry => BackupExtras.AreStale(entry, Revision, CompactRevision));
         _hasExtras = origin.Count > 0 && !HasStaleExtras;
@@ -49,6 +43,9 @@ internal sealed class BackupState
     public Revision Revision { get; }
 
     public Revision CompactRevision { get; }
+
+    /// <inheritdoc cref="KeyBucketSummary.Marker"/>
+    public Revision? BumpMarker { get; }
 
     /// <summary>The index of the last log entry in the state; 0 if it is not recorded.</summary>
     public ulong AppliedIndex =>
@@ -65,7 +62,10 @@ internal sealed class BackupState
 
     public IEnumerable<BoltEntry> StampEntries => ExtrasOf(BackupExtras.Stamps);
 
-    /// <summary>All key versions, oldest first, without the marker that <c>--bump-revision</c> writes.</summary>
+    /// <summary>
+    /// All key versions, oldest first, without the marker that <c>--bump-revision</c> writes. Each is valid only until
+    /// the next one is read.
+    /// </summary>
     public IEnumerable<KeyVersion> Versions =>
         VersionEntries.Select(BackupSchema.DecodeVersion).Where(static version => !version.Kv.Key.IsEmpty);
 
@@ -101,7 +101,7 @@ internal sealed class BackupState
             state = state.WithExtras(Stamps, BackupExtras.DecodeTable(PolicyTable.Empty, ExtrasOf), Floors);
         }
 
-        return _marker.IsEmpty ? state : state.WithBumpMarker(RevisionOf(_marker.Span).Value);
+        return BumpMarker is { } marker ? state.WithBumpMarker(marker.Value) : state;
     }
 
     /// <summary>The state as it was at a revision that is still in the history.</summary>
@@ -116,10 +116,8 @@ internal sealed class BackupState
         // A restored key may have a lease that ended before the backup was taken. Recreate such leases, or their keys
         // would never expire.
         state = state.UpTo(at);
-        var known = state.Leases.Select(static lease => lease.Id).Append(0).ToHashSet();
-        var recreated = SortedHistory.Of(state.Versions, static version => version.Kv.Lease)
-            .Where(version => version.IsLatest && !known.Contains(version.Fact))
-            .Select(static version => version.Fact).Distinct().Order()
+        var known = state.Leases.Select(static lease => lease.Id).Append(0);
+        var recreated = LiveKeys.Of(state.Versions).Leases.Except(known).Order()
             .Select(static id => new Lease(id, RecreatedLeaseSeconds, RenewedAt: 1));
 
         // Members that were restored to different revisions must reject each other. Comparing revisions is not enough,

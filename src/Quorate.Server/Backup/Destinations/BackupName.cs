@@ -28,6 +28,10 @@ internal sealed partial record BackupName(
                 parts[5].Success ? parts[5].Value : null)
             : null;
 
+    /// <summary>Whether a name has the suffix of a backup, whoever chose it.</summary>
+    public static bool HasSuffix(string name) =>
+        name.Split('.') is [_, .., "db"] or [_, .., "db", "gz" or "gpg"] or [_, .., "db", "gz", "gpg"];
+
     public static bool TryParseTime(string text, out DateTimeOffset time) =>
         DateTimeOffset.TryParseExact(text, TimeFormat, Plain, DateTimeStyles.AssumeUniversal, out time);
 

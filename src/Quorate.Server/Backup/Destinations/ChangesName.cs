@@ -27,6 +27,12 @@ internal sealed partial record ChangesName(
     /// <summary>The name of a backup's changes folder, which is the same after gunzip or gpg.</summary>
     public static string FolderOf(string backup) => BackupSuffix().Replace(backup, "") + FolderSuffix;
 
+    /// <summary>The backup that a folder belongs to, without knowing its compression; null for another folder.</summary>
+    public static BackupName? BackupOf(string folder) => folder.EndsWith(FolderSuffix, StringComparison.Ordinal)
+        ? BackupName.Parse($"{folder[..^FolderSuffix.Length]}.db")
+            ?? BackupName.Parse($"{folder[..^FolderSuffix.Length]}.db.gpg")
+        : null;
+
     /// <summary>Returns the names of the bases and increments in a listing, oldest first.</summary>
     public static List<ChangesName> Of(IEnumerable<StoredFile> files) =>
         [.. files.Select(static file => Parse(file.Name)).OfType<ChangesName>().Distinct().Order(Order)];

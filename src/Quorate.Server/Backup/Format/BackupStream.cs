@@ -9,11 +9,11 @@ namespace Quorate.Server;
 /// <summary>Streams a view in etcd's snapshot format: a bbolt file in pieces, followed by its SHA-256.</summary>
 internal static class BackupStream
 {
-    private const int PieceBytes = 32 << 10;
+    private const int PieceBytes = 256 << 10;
 
     /// <summary>
     /// Returns the backup file in pieces, each with the number of bytes remaining. The file's layout is computed first,
-    /// from the key and value lengths, which are in memory.
+    /// from the key and value lengths, which are in memory. Each piece is valid until the next one is read.
     /// </summary>
     /// <exception cref="DamageException">A value cannot be read. The output ends without its SHA-256.</exception>
     public static IEnumerable<(byte[] Bytes, long Remaining)> Of(ReadView view, CancellationToken cancellationToken) =>
@@ -58,25 +58,30 @@ internal static class BackupStream
         var file = new BoltWriter(buckets(false), buckets(true));
         using var digest = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
         var remaining = file.Bytes;
-        foreach (var pages in file.Write().SelectMany(SplitPages).Chunk(PieceBytes / BoltWriter.PageBytes))
+        var piece = new byte[Math.Min(PieceBytes, remaining)];
+        var filled = 0;
+        foreach (var node in file.WriteNodes())
         {
-            var piece = new byte[pages.Length * BoltWriter.PageBytes];
-            for (var i = 0; i < pages.Length; i++)
+            Invariant.Holds(node.Length <= remaining - filled, $"a backup exceeds its computed {file.Bytes} bytes");
+            for (var rest = node; !rest.IsEmpty;)
             {
-                pages[i].CopyTo(piece.AsMemory(i * BoltWriter.PageBytes));
+                var count = Math.Min(rest.Length, piece.Length - filled);
+                rest[..count].CopyTo(piece.AsMemory(filled));
+                rest = rest[count..];
+                filled += count;
+                if (filled == piece.Length)
+                {
+                    digest.AppendData(piece);
+                    remaining -= filled;
+                    filled = 0;
+                    yield return (piece, remaining);
+                    piece = remaining < piece.Length ? new byte[remaining] : piece;
+                }
             }
-
-            digest.AppendData(piece);
-            remaining -= piece.Length;
-            yield return (piece, remaining);
         }
 
         Invariant.Holds(
             remaining == 0, $"a backup has {file.Bytes - remaining} bytes instead of the computed {file.Bytes}");
         yield return (digest.GetHashAndReset(), 0);
     }
-
-    private static IEnumerable<Memory<byte>> SplitPages(byte[] run) => Enumerable
-        .Range(0, run.Length / BoltWriter.PageBytes)
-        .Select(page => run.AsMemory(page * BoltWriter.PageBytes, BoltWriter.PageBytes));
 }

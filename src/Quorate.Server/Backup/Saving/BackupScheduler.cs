@@ -1,8 +1,7 @@
 using Microsoft.Extensions.Logging;
 using Quorate.Node;
-using Quorate.Storage;
 
-namespace Quorate.Server.Services;
+namespace Quorate.Server;
 
 /// <summary>
 /// Writes a backup whenever the newest stored backup is older than the backup interval. The schedule is based on the
@@ -10,17 +9,17 @@ namespace Quorate.Server.Services;
 /// writes to it. A failed backup is retried, and never stops the node.
 /// </summary>
 internal sealed partial class BackupScheduler(
-    BackupCatalog catalog, BackupOptions options, IHostedMember member, KvCalls kv, ClusterCalls cluster,
-    TimeProvider time, ILogger logger)
+    BackupCatalog catalog, BackupOptions options, IHostedMember member, IBackupViews views, TimeProvider time,
+    ILogger logger) : IDisposable
 {
     // How many unverified files may pile up before failed backups are no longer retried early. A failed backup leaves
     // such a file if it cannot read it back, so frequent retries could fill the destination.
     private const int UnverifiedMax = 2;
 
-    private static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan PauseMax = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan ResponseTimeMax = TimeSpan.FromSeconds(5);
     private readonly long _started = time.GetTimestamp();
+    private readonly ForeignBackups _foreign = new(catalog.Destination, time, logger);
     private volatile string? _error;
 
     // When a call to the destination began that should take only a moment; 0 if none is in progress.
@@ -33,10 +32,16 @@ internal sealed partial class BackupScheduler(
 
     /// <summary>Saves the changes between the backups; null if that is off.</summary>
     public ChangesWriter? Changes { get; } =
-        options.ChangesInterval > TimeSpan.Zero ? new(catalog, options, member, time, logger) : null;
+        options.ChangesInterval > TimeSpan.Zero ? new(catalog, options, member, views, time, logger) : null;
 
     /// <summary>The id of the key that this member encrypts backups with; null if it has none.</summary>
     public string? KeyId => options.Content.KeyId;
+
+    /// <inheritdoc cref="BackupContent.KeyExposure"/>
+    public string? KeyExposure => options.Content.KeyExposure;
+
+    /// <inheritdoc cref="ForeignBackups.Warning"/>
+    public string? OtherCluster => _foreign.Warning;
 
     /// <summary>Whether this member leaves the backups to the leader.</summary>
     public bool IsStandby => Destination.IsLeftToLeaderBy(member);
@@ -79,20 +84,20 @@ internal sealed partial class BackupScheduler(
     public TimeSpan AgeOf(SavedBackup backup) =>
         TimeSpan.FromTicks(Math.Max(0, (time.GetUtcNow() - backup.Name.TakenAt).Ticks));
 
-    /// <summary>Whether a backup can fail like this without a bug, so that the log needs no stack trace.</summary>
-    public static bool IsExpected(Exception error) => error is IOException or UnauthorizedAccessException
-        or StorageException or InvalidDataException or OperationCanceledException;
+    /// <summary>Runs on its own thread until it is cancelled.</summary>
+    public Task RunAsync(CancellationToken stopping) => BackupThread.Start("quorate-backup", () => Run(stopping));
 
-    /// <summary>Runs on its own thread until it is cancelled, and then disposes the destination.</summary>
-    public Task RunAsync(CancellationToken stopping) => Task.Factory.StartNew(
-        () => Run(stopping), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+    public void Dispose()
+    {
+        Changes?.Dispose();
+        Destination.Dispose();
+    }
 
     // The backup thread. A standby leaves a shared destination to the leader, so a change of that role triggers an
     // attempt at once. Each attempt returns the time to wait until the next one.
     private void Run(CancellationToken stopping)
     {
-        Thread.CurrentThread.Name = "quorate-backup";
-        SegmentFile.WaitForRepairsOnThisThread();
+        ReportKey();
         var next = TimeSpan.Zero;
         var wasStandby = IsStandby;
         while (!stopping.IsCancellationRequested)
@@ -101,13 +106,12 @@ internal sealed partial class BackupScheduler(
             var isAttemptDue = Uptime >= next || isStandby != wasStandby;
             try
             {
-                Changes?.FollowLeadership();
+                _foreign.Observe(member.Status);
                 if (isAttemptDue)
                 {
                     next = Attempt(stopping) + Uptime;
                 }
 
-                Changes?.SaveIfDue(() => Open(stopping), stopping);
                 catalog.DeleteExpired();
 
                 // Delete old backups if the data directory needs their disk space.
@@ -116,7 +120,6 @@ internal sealed partial class BackupScheduler(
             catch (Exception error) when (InvariantFaults.Find(error) is not null)
             {
                 // The supervisor stops the node.
-                Destination.Dispose();
                 throw;
             }
             catch (Exception error)
@@ -130,11 +133,20 @@ internal sealed partial class BackupScheduler(
             }
 
             wasStandby = isStandby;
-            Task.Delay(Tick, time, stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing)
-                .GetAwaiter().GetResult();
+            BackupThread.WaitForTick(time, stopping);
         }
+    }
 
-        Destination.Dispose();
+    private void ReportKey()
+    {
+        if (KeyExposure is { } exposure)
+        {
+            LogKeyExposed(logger, exposure);
+        }
+        else if (options.Content.HasIgnoredKeyLines)
+        {
+            LogKeyLinesIgnored(logger);
+        }
     }
 
     private void CallWithHangDetection(Action call)
@@ -153,7 +165,9 @@ internal sealed partial class BackupScheduler(
     // Returns how long to wait until the next attempt.
     private TimeSpan Attempt(CancellationToken stopping)
     {
-        CallWithHangDetection(() => catalog.Refresh(member.Status, time.GetUtcNow(), stopping));
+        using var noBase = Changes?.HoldBackBases();
+        CallWithHangDetection(
+            () => _foreign.Check(catalog.Refresh(member.Status, time.GetUtcNow(), stopping), member.Status));
         CallWithHangDetection(Destination.CheckWritable);
         if (!IsStandby && IsDue(member.Status.Revision.Value))
         {
@@ -180,32 +194,17 @@ internal sealed partial class BackupScheduler(
     private void Save(CancellationToken stopping)
     {
         var openedAt = time.GetUtcNow();
-        using var backup = Open(stopping);
-
-        // An election that ended while the destination was being listed must not discard the chain that begins here.
-        Changes?.FollowLeadership();
+        using var backup = views.OpenCurrent(stopping);
+        var term = member.Raft.HardState.Term;
 
         // Check again: leadership and the revision may have changed while the view was being opened.
         if (!IsStandby && IsDue(backup.Revision.Value))
         {
             var pieces = Destination.WhileWritableBy(member, backup.Read(stopping));
-            var saved = catalog.Save(member.Status, time.GetUtcNow(), backup.Revision.Value, pieces, stopping);
-            Changes?.OnBackupSaved(saved.Name, backup, openedAt);
+            catalog.Save(
+                member.Status, time.GetUtcNow(), backup.Revision.Value, pieces,
+                saved => Changes?.StartChain(saved, backup, openedAt, term, stopping), stopping);
         }
-    }
-
-    // The read is linearizable, so that a partitioned member does not replace good backups with stale ones.
-    private OpenBackup Open(CancellationToken stopping)
-    {
-        var call = new CallOptions(Deadline.After(time, PauseMax), Caller.Node)
-        {
-            Wait = PauseMax,
-            CallerGone = stopping,
-        };
-        var opened = kv.ViewAsync(Privilege.Root, call).AsTask().GetAwaiter().GetResult();
-        return opened.TryGet(out var view, out var failure)
-            ? new OpenBackup(view, member, kv.Values)
-            : throw new IOException(cluster.Explain(failure).Message);
     }
 
     private TimeSpan OnFailed(Exception error)
@@ -214,12 +213,18 @@ internal sealed partial class BackupScheduler(
         var pause = catalog.Unverified > UnverifiedMax ? Interval : CheckInterval;
         _error = reason;
         Interlocked.Increment(ref _failures);
-        LogFailed(logger, IsExpected(error) ? null : error, reason, (long)pause.TotalSeconds);
+        LogFailed(logger, BackupThread.IsExpected(error) ? null : error, reason, (long)pause.TotalSeconds);
         return pause;
     }
 
     [LoggerMessage(2271, LogLevel.Error, "The scheduled backup failed: {Reason}. Retrying in {Seconds} s.")]
     private static partial void LogFailed(ILogger logger, Exception? exception, string reason, long seconds);
+
+    [LoggerMessage(2263, LogLevel.Warning, "{Warning}")]
+    private static partial void LogKeyExposed(ILogger logger, string warning);
+
+    [LoggerMessage(2264, LogLevel.Warning, "Only the first line of --backup-key-file is the key. The rest is ignored.")]
+    private static partial void LogKeyLinesIgnored(ILogger logger);
 
     [LoggerMessage(2274, LogLevel.Information, "Stopped the backup after losing leadership; the leader repeats it.")]
     private static partial void LogLeftToLeader(ILogger logger);

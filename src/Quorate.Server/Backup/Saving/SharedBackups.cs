@@ -1,7 +1,7 @@
 using Quorate.Node;
 using Quorate.Raft;
 
-namespace Quorate.Server.Services;
+namespace Quorate.Server;
 
 /// <summary>Only the leader writes to a destination that all members share.</summary>
 internal static class SharedBackups

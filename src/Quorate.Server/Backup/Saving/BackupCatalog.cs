@@ -2,7 +2,7 @@ using Microsoft.Extensions.Logging;
 using Quorate.Node;
 using Quorate.Storage;
 
-namespace Quorate.Server.Services;
+namespace Quorate.Server;
 
 /// <summary>
 /// Adds scheduled backups to a destination and deletes old ones. It never deletes a backup that was written from a data
@@ -26,6 +26,10 @@ internal sealed partial class BackupCatalog(
     // while it is read back. Such a file neither counts as a backup nor is deleted until it has been verified.
     private readonly Dictionary<string, long> _unverified = [];
     private readonly HashSet<string> _damaged = [];
+
+    // The size that each backup had when it was saved or first listed.
+    private readonly Dictionary<string, long> _sizes = [];
+    private readonly HashSet<string> _resized = [];
     private volatile BackupHistory _history = new([]);
 
     // Deletes the expired backups as it is advanced.
@@ -49,7 +53,8 @@ internal sealed partial class BackupCatalog(
     };
 
     /// <summary>Reloads the list of backups from the destination, and deletes the damaged ones.</summary>
-    public void Refresh(MemberStatus status, DateTimeOffset now, CancellationToken cancellationToken)
+    /// <returns>The names of all scheduled backups there, whichever cluster wrote them.</returns>
+    public List<BackupName> Refresh(MemberStatus status, DateTimeOffset now, CancellationToken cancellationToken)
     {
         var files = destination.List(cancellationToken);
 
@@ -58,6 +63,7 @@ internal sealed partial class BackupCatalog(
         _unverified.Clear();
         unverified.ForEach(file => _unverified[file.Name] = file.Bytes);
         _damaged.IntersectWith(files.Select(static file => file.Name));
+        CompareSizes(files);
 
         // Ignore backups that are dated far in the future. They come from a wrong clock, and would postpone new
         // backups.
@@ -65,21 +71,24 @@ internal sealed partial class BackupCatalog(
             from file in files
             let name = BackupName.Parse(file.Name)
             where name is not null && IsOwn(name, status) && name.TakenAt <= now + options.Interval
-                && !_unverified.ContainsKey(file.Name) && !_damaged.Contains(file.Name)
+                && !_unverified.ContainsKey(file.Name) && !_damaged.Contains(file.Name) && !_resized.Contains(file.Name)
             select new SavedBackup(name, file.Bytes));
         foreach (var name in _damaged)
         {
             DeleteBestEffort(() => destination.Delete(name, cancellationToken));
         }
+
+        return [.. files.Select(static file => BackupName.Parse(file.Name)).OfType<BackupName>()];
     }
 
     /// <summary>
     /// Saves a backup. Only after that succeeds, deletes the old backups that exceed the retention limit.
+    /// <c>onSaved</c> runs in between.
     /// </summary>
     /// <returns>The new backup.</returns>
     public SavedBackup Save(
         MemberStatus status, DateTimeOffset now, long revision, IEnumerable<(byte[] Bytes, long Remaining)> pieces,
-        CancellationToken cancellationToken)
+        Action<SavedBackup>? onSaved, CancellationToken cancellationToken)
     {
         DeleteBestEffort(() => destination.DeleteUnfinished(IsAbandoned, cancellationToken));
         var name = new BackupName(
@@ -90,6 +99,7 @@ internal sealed partial class BackupCatalog(
         _unverified[file] = 0;
         var saved = AddVerified(name, Write(destination, file, pieces, MakeSpace, cancellationToken));
         LogSaved(logger, destination.PathOf(file), revision, saved.Bytes);
+        onSaved?.Invoke(saved);
         VerifyFailedSaves(cancellationToken);
 
         // The new backup is not the latest if another member's clock is ahead, but only it is known to be readable.
@@ -160,10 +170,31 @@ internal sealed partial class BackupCatalog(
     private bool IsOwn(BackupName name, MemberStatus status) => name.IsFrom(status.Raft.Self, status.DirectoryId)
         || (destination.IsShared && status.Members.Any(member => name.IsFrom(member.Id, member.Directory)));
 
+    // A backup whose size has changed no longer counts, so a new one takes its place. It is not deleted.
+    private void CompareSizes(IReadOnlyList<StoredFile> files)
+    {
+        var listed = files.Where(file => BackupName.Parse(file.Name) is not null && !_unverified.ContainsKey(file.Name))
+            .DistinctBy(static file => file.Name).ToDictionary(static file => file.Name, static file => file.Bytes);
+        _sizes.Keys.Except(listed.Keys).ToList().ForEach(name => _sizes.Remove(name));
+        _resized.IntersectWith(listed.Keys);
+        foreach (var (name, bytes) in listed)
+        {
+            if (_sizes.TryAdd(name, bytes) || _sizes[name] == bytes)
+            {
+                _resized.Remove(name);
+            }
+            else if (_resized.Add(name))
+            {
+                LogResized(logger, destination.PathOf(name), bytes, _sizes[name]);
+            }
+        }
+    }
+
     private SavedBackup AddVerified(BackupName name, long bytes)
     {
         var backup = new SavedBackup(name, bytes);
         _unverified.Remove(name.ToString());
+        _sizes[name.ToString()] = bytes;
         _history = _history.With(backup);
         return backup;
     }
@@ -253,7 +284,11 @@ internal sealed partial class BackupCatalog(
                 yield return name.ToString();
             }
 
-            changes.RemoveIfEmpty();
+            if (!destination.IsShared || names.Count > 0 || options.ChangesInterval > TimeSpan.Zero)
+            {
+                DeleteBestEffort(() => changes.RemoveLeftovers(cancellationToken));
+            }
+
             destination.Delete(file, cancellationToken);
             _history = _history.Without(backup);
             LogDeleted(logger, destination.PathOf(file), reason);
@@ -278,6 +313,10 @@ internal sealed partial class BackupCatalog(
 
     [LoggerMessage(2275, LogLevel.Information, "Deleted the backup {Path}, because {Reason}.")]
     private static partial void LogDeleted(ILogger logger, string path, string reason);
+
+    [LoggerMessage(
+        2261, LogLevel.Warning, "The backup {Path} has {Bytes} bytes instead of {Expected}, so it no longer counts.")]
+    private static partial void LogResized(ILogger logger, string path, long bytes, long expected);
 
     [LoggerMessage(2272, LogLevel.Warning, "Failed to delete old or unfinished backups: {Reason}.")]
     private static partial void LogNotPruned(ILogger logger, string reason);

@@ -1,11 +1,11 @@
 using System.Collections;
-using System.Diagnostics;
+using Microsoft.Extensions.Logging;
 using Quorate.Mvcc;
 using Quorate.Node;
 using Quorate.Raft;
 using Quorate.Storage;
 
-namespace Quorate.Server.Services;
+namespace Quorate.Server;
 
 /// <summary>
 /// A backup in progress. It keeps a view of the store open until it is disposed, or until that view holds more old data
@@ -13,27 +13,20 @@ namespace Quorate.Server.Services;
 /// </summary>
 internal sealed class OpenBackup : IDisposable
 {
-    // While the cluster is committing writes, a backup pauses for this multiple of the time it spent working.
-    private const int PauseFactor = 6;
-
-    private static readonly TimeSpan PauseMin = TimeSpan.FromMilliseconds(2);
-    private static readonly TimeSpan PauseMax = TimeSpan.FromMilliseconds(20);
-    private static readonly TimeSpan IdleAfter = TimeSpan.FromMilliseconds(50);
-
     // Held while the view is being read. The view can thus be closed even if the backup's destination hangs.
     private readonly Lock _gate = new();
     private readonly ReadView _view;
     private readonly IHostedMember _member;
-    private readonly ValueReads _values;
+    private readonly ILogger _logger;
     private readonly MemoryMonitor? _memory;
     private bool _isAborted;
 
     /// <param name="view">The read view to back up. This object takes ownership.</param>
     /// <param name="member">The member that is being backed up.</param>
-    /// <param name="values">Logs when damaged history is left out of the backup, or the backup is aborted.</param>
-    public OpenBackup(ReadView view, IHostedMember member, ValueReads values)
+    /// <param name="logger">Logs when damaged history is left out of the backup, or the backup is aborted.</param>
+    public OpenBackup(ReadView view, IHostedMember member, ILogger logger)
     {
-        (_view, _member, _values) = (view, member, values);
+        (_view, _member, _logger) = (view, member, logger);
         (Revision, IsDowngradeEnabled) = (view.Revision, view.IsDowngradeEnabled);
         (CompactRevision, AppliedIndex) = (view.CompactRevision, view.Applied.Index);
         _memory = member.Space?.Memory;
@@ -58,7 +51,7 @@ internal sealed class OpenBackup : IDisposable
 
     /// <summary>
     /// Returns the pieces of the snapshot file, each with the number of bytes that follow it. The enumerator blocks its
-    /// thread: it reads the disk, and pauses to leave CPU time for client requests.
+    /// thread: it reads the disk, and pauses for writes. Each piece is valid until the next one is read.
     /// </summary>
     /// <exception cref="BackupAbortedException">The backup held too much memory.</exception>
     public IEnumerable<(byte[] Bytes, long Remaining)> Read(CancellationToken cancellationToken) =>
@@ -91,7 +84,9 @@ internal sealed class OpenBackup : IDisposable
     private IEnumerable<(byte[] Bytes, long Remaining)> Read(
         Func<IEnumerable<(byte[] Bytes, long Remaining)>> open, CancellationToken cancellationToken)
     {
-        using var pieces = Pace(open, cancellationToken).GetEnumerator();
+        // Opening reads the view too, so it must happen within the first step.
+        var opened = new[] { open }.SelectMany(static read => read());
+        using var pieces = new BackupPacer(_member.Metrics).Pace(opened, cancellationToken).GetEnumerator();
         while (MoveNextUnlessAborted(pieces))
         {
             Digest = pieces.Current.Bytes;
@@ -126,7 +121,7 @@ internal sealed class OpenBackup : IDisposable
             _view.Dispose();
         }
 
-        _values.ReportAbortedBackup(Revision);
+        _logger.BackupAborted(Revision.Value, BackupAbortedException.Cause);
     }
 
     private IEnumerable<(byte[] Bytes, long Remaining)> ReadAll(CancellationToken cancellationToken)
@@ -136,7 +131,7 @@ internal sealed class OpenBackup : IDisposable
         if (start.Value > _view.Root.Floors.Lowest)
         {
             Shorten(start);
-            _values.ReportShortenedBackup(start);
+            _logger.BackupShortened(start.Value);
         }
 
         return BackupStream.Of(_view, cancellationToken);
@@ -146,37 +141,6 @@ internal sealed class OpenBackup : IDisposable
     {
         _view.HideHistoryBefore(start);
         ShortenedTo = start;
-    }
-
-    private IEnumerable<(byte[] Bytes, long Remaining)> Pace(
-        Func<IEnumerable<(byte[] Bytes, long Remaining)>> open, CancellationToken cancellationToken)
-    {
-        var pieces = open();
-        var commit = _member.Raft.Commit;
-        var committedAt = 0L;
-        var pause = TimeSpan.Zero;
-        var began = Stopwatch.GetTimestamp();
-        foreach (var piece in pieces)
-        {
-            if (_member.Raft.Commit != commit)
-            {
-                commit = _member.Raft.Commit;
-                committedAt = Stopwatch.GetTimestamp();
-            }
-
-            // While the cluster commits writes, pause in proportion to the time spent reading. Short pauses add up.
-            var hasSeenCommit = committedAt != 0;
-            var isBusy = hasSeenCommit && Stopwatch.GetElapsedTime(committedAt) < IdleAfter;
-            pause = isBusy ? pause + (PauseFactor * Stopwatch.GetElapsedTime(began)) : TimeSpan.Zero;
-            if (pause >= PauseMin)
-            {
-                cancellationToken.WaitHandle.WaitOne(pause < PauseMax ? pause : PauseMax);
-                pause = TimeSpan.Zero;
-            }
-
-            yield return piece;
-            began = Stopwatch.GetTimestamp();
-        }
     }
 
     // Returns the revision from which all history is readable. This must be known before sending starts, because the
@@ -222,4 +186,9 @@ internal sealed class OpenBackup : IDisposable
 }
 
 /// <summary>Thrown when reading a backup that the member has aborted to free memory.</summary>
-internal sealed class BackupAbortedException() : IOException(Failures.BackupAborted.Message);
+internal sealed class BackupAbortedException() : IOException(Cause)
+{
+    public const string Cause =
+        "the store changed so much during the backup that the old data no longer fit in memory; read the backup "
+        + "faster, take it when there are fewer writes, or raise the member's memory limit";
+}

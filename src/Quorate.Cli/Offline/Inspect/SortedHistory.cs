@@ -1,6 +1,6 @@
 using Quorate.Mvcc;
 
-namespace Quorate.Server;
+namespace Quorate.Cli.Offline.Inspect;
 
 /// <summary>
 /// Sorts a history by key. It keeps no values and no object per key, so each version costs about 32 bytes plus the

@@ -16,7 +16,8 @@ internal sealed class BackupDirectory(string path, BackupContent content) : IBac
     // A changes folder is created for its first file.
     private bool IsChanges { get; init; }
 
-    private bool IsAbsentChanges => IsChanges && !Directory.Exists(path);
+    // If the parent is gone too, its share may have been unmounted. That is an outage, and not an empty folder.
+    private bool IsAbsentChanges => IsChanges && !Directory.Exists(path) && RequireParent();
 
     /// <summary>Validates the path, and tries to create the directory.</summary>
     /// <param name="path">The directory.</param>
@@ -70,9 +71,9 @@ internal sealed class BackupDirectory(string path, BackupContent content) : IBac
     public IBackupDestination ChangesOf(string backup) =>
         new BackupDirectory(PathOf(ChangesName.FolderOf(backup)), content) { IsChanges = true };
 
-    public void RemoveIfEmpty()
+    public void RemoveLeftovers(CancellationToken cancellationToken)
     {
-        DeleteUnfinished(static name => ChangesName.Parse(name) is not null, CancellationToken.None);
+        DeleteUnfinished(static name => ChangesName.Parse(name) is not null, cancellationToken);
         if (Directory.Exists(path) && !Directory.EnumerateFileSystemEntries(path).Any())
         {
             Directory.Delete(path);
@@ -102,11 +103,14 @@ internal sealed class BackupDirectory(string path, BackupContent content) : IBac
         ];
     }
 
+    public IReadOnlyList<string> ListFolders(CancellationToken cancellationToken) =>
+        [.. new DirectoryInfo(path).EnumerateDirectories().Select(static folder => folder.Name)];
+
     public long Save(string name, Action<Stream> write, Func<long> expectedBytes, CancellationToken cancellationToken)
     {
         if (IsAbsentChanges)
         {
-            CreateChanges();
+            new RealFileSystem().CreateDirectory(path);
         }
 
         var partial = PathOf($".{name}{PartialSuffix}");
@@ -157,17 +161,9 @@ internal sealed class BackupDirectory(string path, BackupContent content) : IBac
         DiskSync.File(file);
     }
 
-    // The parent is not created, because its share may have been unmounted.
-    private void CreateChanges()
-    {
-        var parent = Path.GetDirectoryName(path);
-        if (!Directory.Exists(parent))
-        {
-            throw new DirectoryNotFoundException($"{parent} does not exist");
-        }
-
-        new RealFileSystem().CreateDirectory(path);
-    }
+    private bool RequireParent() => Path.GetDirectoryName(path) is var parent && Directory.Exists(parent)
+        ? true
+        : throw new DirectoryNotFoundException($"the directory {parent} does not exist");
 
     private void VerifyFile(string location, string name, CancellationToken cancellationToken)
     {
@@ -177,7 +173,7 @@ internal sealed class BackupDirectory(string path, BackupContent content) : IBac
         {
             // Opening the backup validates every page, which needs a file with random access.
             using var file = new RealFileSystem().Open(location, writable: false);
-            _ = new BackupFile(file, cancellationToken);
+            _ = new BackupFile(file, BackupChecks.None, cancellationToken);
         }
     }
 }

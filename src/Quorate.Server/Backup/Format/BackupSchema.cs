@@ -1,9 +1,9 @@
+using System.Buffers;
 using System.Buffers.Binary;
 using System.Text;
 using Google.Protobuf;
 using Quorate.Mvcc;
 using Quorate.Storage;
-using SavedKeyValue = Quorate.Protocol.KeyValue;
 using SavedLease = Quorate.Protocol.SavedLease;
 
 namespace Quorate.Server;
@@ -48,7 +48,7 @@ internal static class BackupSchema
     public static BoltBucket[] BucketsOf(ReadView view, bool isOutline, CancellationToken cancellationToken)
     {
         var source = new BackupSource(
-            view.Revision, view.Applied.Index, set => view.ReadVersions((_, _) => !isOutline, set),
+            view.Revision, view.Applied.Index, set => view.ScanVersions(withValues: !isOutline, set),
             StampList.Read(view));
         return BucketsOf(view, source, isOutline, cancellationToken);
     }
@@ -87,21 +87,12 @@ internal static class BackupSchema
     /// </summary>
     public static bool IsBumpMarker(BoltEntry entry) => entry.Value.IsEmpty && entry.Key.Length == RevisionBytes;
 
+    /// <summary>Decodes a version, whose key and value may refer to the entry's bytes.</summary>
     /// <exception cref="InvalidDataException">The entry is not a valid key version.</exception>
     public static KeyVersion DecodeVersion(BoltEntry entry)
     {
         var (revision, sub) = DecodeRevision(entry.Key.Span);
-        var saved = Parse(SavedKeyValue.Parser, entry);
-        var kv = new KeyValue
-        {
-            Key = saved.Key.Memory,
-            Value = saved.Value.Memory,
-            CreateRevision = new Revision(saved.CreateRevision),
-            ModRevision = revision,
-            Version = saved.Version,
-            Lease = saved.Lease,
-        };
-        return new KeyVersion(kv, sub, IsDelete: entry.Key.Length > RevisionBytes);
+        return new KeyVersion(SavedVersion.Decode(entry, revision), sub, IsDelete: entry.Key.Length > RevisionBytes);
     }
 
     /// <summary>
@@ -129,12 +120,17 @@ internal static class BackupSchema
         }
     }
 
-    /// <summary>Encodes versions for the key bucket, with the bump marker if it is not <c>None</c>.</summary>
+    /// <summary>
+    /// Encodes versions for the key bucket, with the bump marker if it is not <c>None</c>. Each entry is valid until the
+    /// next one is read.
+    /// </summary>
     public static IEnumerable<BoltEntry> KeysOf(
         Revision marker, IEnumerable<(KeyVersion, int)> history, bool isOutline, CancellationToken cancellationToken)
     {
         var isMarkerDue = marker.Value > 0;
-        byte[] blank = [];
+        var key = new byte[RevisionBytes + 1];
+        key[RevisionBytes] = DeleteMark;
+        var values = new ArrayBufferWriter<byte>();
         foreach (var (version, valueLength) in history)
         {
             cancellationToken.ThrowIfCancellationRequested();
@@ -144,21 +140,16 @@ internal static class BackupSchema
                 yield return new BoltEntry(EncodeRevision(marker, sub: 0), default);
             }
 
-            var key = EncodeRevision(version.Kv.ModRevision, version.SubRevision);
+            WriteRevision(key, version.Kv.ModRevision, version.SubRevision);
             yield return new BoltEntry(
-                version.IsDelete ? [.. key, DeleteMark] : key,
-                isOutline
-                    ? Blank(ToMessage(version, Blank(valueLength)).CalculateSize())
-                    : ToMessage(version, version.Kv.Value).ToByteArray());
+                key.AsMemory(0, version.IsDelete ? key.Length : RevisionBytes),
+                SavedVersion.Encode(version, valueLength, isOutline, values));
         }
 
         if (isMarkerDue)
         {
             yield return new BoltEntry(EncodeRevision(marker, sub: 0), default);
         }
-
-        ReadOnlyMemory<byte> Blank(int length) =>
-            (blank = blank.Length >= length ? blank : new byte[2 * length]).AsMemory(0, length);
     }
 
     // The storage version is omitted, so that every etcd release accepts the file. etcd rejects a version later than
@@ -174,21 +165,22 @@ internal static class BackupSchema
         }
     }
 
-    private static SavedKeyValue ToMessage(KeyVersion version, ReadOnlyMemory<byte> value) => new()
-    {
-        Key = UnsafeByteOperations.UnsafeWrap(version.Kv.Key),
-        Value = UnsafeByteOperations.UnsafeWrap(value),
-        CreateRevision = version.Kv.CreateRevision.Value,
-        ModRevision = version.IsDelete ? 0 : version.Kv.ModRevision.Value,
-        Version = version.Kv.Version,
-        Lease = version.Kv.Lease,
-    };
-
     private static BoltEntry Encode(Lease lease) =>
         new(BigEndian(lease.Id), new SavedLease { ID = lease.Id, TTL = lease.TimeToLive }.ToByteArray());
 
-    private static byte[] EncodeRevision(Revision revision, uint sub) =>
-        [.. BigEndian(revision.Value), Separator, .. BigEndian(sub)];
+    private static byte[] EncodeRevision(Revision revision, uint sub)
+    {
+        var key = new byte[RevisionBytes];
+        WriteRevision(key, revision, sub);
+        return key;
+    }
+
+    private static void WriteRevision(Span<byte> key, Revision revision, uint sub)
+    {
+        BinaryPrimitives.WriteInt64BigEndian(key, revision.Value);
+        key[sizeof(long)] = Separator;
+        BinaryPrimitives.WriteInt64BigEndian(key[(sizeof(long) + 1)..], sub);
+    }
 
     public static byte[] BigEndian(long number)
     {
