@@ -32,7 +32,7 @@ public sealed partial class WalksTests
     [Fact]
     public void Walkthrough_steps_are_numbered_consecutively()
     {
-        Assert.Equal(3, Walks.Count(walk => walk.Rows.Count > 0));
+        Assert.Equal(4, Walks.Count(walk => walk.Rows.Count > 0));
         Finding.AssertNone(Walks.SelectMany(walk => walk.FindMalformedSteps()));
     }
 

@@ -11,6 +11,8 @@ namespace Quorate.Checks;
 /// Checks continuous backups to SeaweedFS.
 ///   faults  Kills leaders and the S3 gateway under random writes, compactions and purges. The merge of every uploaded
 ///           file must have the model's keys at its revision, and etcd must restore the last one with an equal HashKV.
+///           A merge of the destination must equal the model too, at random points and beside manual backups and a
+///           second cluster, or say why it cannot.
 ///   drill   Kills all members under load, deletes their disks, and restores them with the commands of the manual.
 ///           With an interval of 10 s, that must lose at most 15 s of writes.
 /// </summary>
@@ -18,7 +20,8 @@ internal sealed class ContinuousBackup(CheckContext context) : ICheck
 {
     private const string Bucket = $"s3://{S3Server.Bucket}/";
     private const string RevisionMetric = "quorate_backup_changes_revision";
-    private const int WritesPerStep = 150, EtcdPortOffset = 100, S3PortOffset = 120;
+    private const int WritesPerStep = 150, RandomPoints = 10;
+    private const int OtherPortOffset = 80, EtcdPortOffset = 100, S3PortOffset = 120;
 
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2), LossMax = TimeSpan.FromSeconds(15);
 
@@ -110,6 +113,9 @@ internal sealed class ContinuousBackup(CheckContext context) : ICheck
         Step[] round =
         [
             new("wait for the changes", () => WaitUntilSavedAsync(cluster)),
+            new("save a manual backup", async () => await RunAsync(
+                "snapshot", "save", $"{Bucket}{Prefix}/manual.db", "--endpoints",
+                (await cluster.WaitForLeaderAsync(Patience)).Url)),
             new("kill the leader", async () =>
             {
                 await writes.WaitForMoreAsync(Random.Shared.Next(WritesPerStep));
@@ -136,16 +142,67 @@ internal sealed class ContinuousBackup(CheckContext context) : ICheck
         await WaitUntilSavedAsync(cluster);
         var hash = await HashAsync(cluster.Nodes[0]);
         await cluster.StopAllAsync();
-        var backups = await VerifyEveryMergeAsync(Prefix, writes);
-        await VerifyInEtcdAsync(await MergeAsync(backups[^1]), hash);
+        await VerifyEveryMergeAsync(Prefix, writes);
+        await VerifyInEtcdAsync(await MergeAsync(Bucket + Prefix), hash);
+        await VerifyRandomPointsAsync(Bucket + Prefix, writes, hash.Header.Revision);
+        await VerifyBesideOtherClusterAsync(Bucket + Prefix, cluster);
         return true;
     }
 
-    // Returns the backups, oldest first.
-    private async Task<string[]> VerifyEveryMergeAsync(string prefix, ModelledWrites writes)
+    private async Task VerifyRandomPointsAsync(string destination, ModelledWrites writes, long newest)
+    {
+        var (random, merged) = (new Random(_seed), 0);
+        for (var count = 0; count < RandomPoints; count++)
+        {
+            var point = random.NextInt64(1, newest + 1);
+            if (await TryMergeAsync(destination, ["--at", $"{point}"], reason: "is not in this snapshot") is { } backup)
+            {
+                var isEqual = backup.Revision == point && backup.Keys.ToHashSet().SetEquals(writes.KeysAt(point));
+                context.Require(isEqual, $"The merge of {destination} at revision {point} differs.");
+                merged++;
+            }
+        }
+
+        Console.WriteLine($"Merged {merged} of {RandomPoints} random points; the others were compacted.");
+    }
+
+    // The other cluster writes last, so its backup is the newest.
+    private async Task VerifyBesideOtherClusterAsync(string destination, Cluster cluster)
+    {
+        await using var other = context.NewCluster(nodes: 1, "other", OtherPortOffset, WithS3);
+        other.Flags = cluster.Flags;
+        await other.StartAllAsync();
+        await other.WaitForHealthAsync(Patience);
+        await using (var client = new QuorateClient(other.Urls))
+        {
+            await client.Kv.PutAsync("other", "1");
+        }
+
+        await WaitUntilSavedAsync(other);
+        await other.StopAllAsync();
+        var backup = await TryMergeAsync(destination, [], reason: "different histories");
+        context.Require(backup is null, "The merge did not ask which cluster is meant.");
+    }
+
+    // Returns null if the merge fails for the given reason.
+    private async Task<(long Revision, Dictionary<string, string> Keys)?> TryMergeAsync(
+        string source, string[] options, string reason)
+    {
+        try
+        {
+            return ReadBackup(await MergeAsync(source, options));
+        }
+        catch (InvalidOperationException failure) when (failure.Message.Contains(reason))
+        {
+            return null;
+        }
+    }
+
+    private async Task VerifyEveryMergeAsync(string prefix, ModelledWrites writes)
     {
         var listing = JsonNode.Parse(await RunAsync("snapshot", "list", Bucket + prefix, "--json"))!.AsArray();
-        string[] backups = [.. listing.Select(static backup => (string)backup!["path"]!)];
+        var backups = listing.Where(static backup => backup!["revision"] is not null)
+            .Select(static backup => (string)backup!["path"]!);
         List<string> files = [];
         foreach (var folder in backups.Select(static backup => backup.Replace(".db.gz", ".changes")))
         {
@@ -163,7 +220,6 @@ internal sealed class ContinuousBackup(CheckContext context) : ICheck
         var increments = files.Count(static file => file.EndsWith(".inc.gz", StringComparison.Ordinal));
         context.Require(increments > 0 && increments < files.Count, "There are not both increments and bases.");
         Console.WriteLine($"Merged {increments} increments and {files.Count - increments} bases, each on its own.");
-        return backups;
     }
 
     private async Task VerifyInEtcdAsync(string backup, HashAnswer expected)
@@ -211,7 +267,7 @@ internal sealed class ContinuousBackup(CheckContext context) : ICheck
         var restore = Regex.Replace(Documented("backup.md", "restore backup.db"), @"n1=\S+", members);
         await RunShellAsync(
         [
-            Documented(Page, "snapshot list"),
+            Documented(Page, "snapshot merge"),
             .. cluster.Nodes.Select(node => Regex.Replace(
                 restore, @"--name n1 --data-dir \S+", $"--name {node.Name} --data-dir drill/{node.Name}")),
         ]);
@@ -225,10 +281,10 @@ internal sealed class ContinuousBackup(CheckContext context) : ICheck
         context.Require(context.IsShort || lost <= LossMax, $"The restore lost more than {LossMax.TotalSeconds} s.");
     }
 
-    private async Task<string> MergeAsync(string source)
+    private async Task<string> MergeAsync(string source, params string[] options)
     {
         var output = Path.Combine(context.Folder, "merged.db");
-        await RunAsync("snapshot", "merge", source, output);
+        await RunAsync(["snapshot", "merge", source, output, .. options]);
         return output;
     }
 

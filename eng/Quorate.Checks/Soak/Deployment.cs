@@ -8,6 +8,7 @@ namespace Quorate.Checks;
 internal sealed class Deployment : IAsyncDisposable
 {
     public const string ClientHost = "clients.test", S3Host = "s3.test", TraceHost = "traces.test";
+    public const string BackupUrl = $"s3://{S3Server.Bucket}/soak";
     public const string OldBackupPrefix = "soak/quorate-0000000000000001";
     public const int OldBackups = 1100;
     public const long MemoryLimitBytes = 512 << 20, QuotaBytes = 160 << 20;
@@ -17,7 +18,6 @@ internal sealed class Deployment : IAsyncDisposable
     /// <summary>How long anything may take to work again.</summary>
     public static readonly TimeSpan RecoveryLimit = TimeSpan.FromSeconds(60);
 
-    private const string BackupUrl = $"s3://{S3Server.Bucket}/soak";
     private const int BackupKeyDigits = 64;
     private readonly CheckContext _context;
     private readonly Build _nodeBuild;

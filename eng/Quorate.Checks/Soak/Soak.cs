@@ -259,7 +259,8 @@ internal sealed class Soak(CheckContext context) : ICheck
         var restored = context.NewCluster(nodes: 1, "restored", portOffset: 120, certificates: deployment.Certificates);
         var node = restored.Nodes[0];
         var merged = Path.Combine(context.Folder, "merged.db.gpg");
-        var merge = await deployment.RunAsync(["snapshot", "merge", backups[^1], merged, .. deployment.BackupKeyFlags]);
+        var merge = await deployment.RunAsync(
+            ["snapshot", "merge", Deployment.BackupUrl, merged, .. deployment.BackupKeyFlags]);
         await deployment.RunAsync(
         [
             "snapshot", "restore", merged, "--name", node.Name, "--data-dir", node.Data,

@@ -12,7 +12,7 @@ public sealed class BackupStatus
     /// <summary>The id of the key that this node encrypts backups with; null if it does not encrypt them.</summary>
     public string? KeyId { get; init; }
 
-    /// <summary>Whether the key's file begins with a line that is no secret, such as a comment or a public key.</summary>
+    /// <summary>Whether the key is a line that is no secret, such as a comment or part of a public key.</summary>
     public bool KeyExposed { get; init; }
 
     /// <summary>The last good backup; null if the node knows of none.</summary>

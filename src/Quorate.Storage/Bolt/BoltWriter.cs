@@ -192,7 +192,7 @@ public sealed class BoltWriter
     }
 
     /// <summary>
-    /// Groups the children of one tree level into branches. A branch ends before the child that would need another page.
+    /// Groups the children of one tree level into branches. Each ends before the child that would need another page.
     /// </summary>
     private sealed class BranchLevel
     {
@@ -203,7 +203,7 @@ public sealed class BoltWriter
         private List<Child> _open = [];
         private int _bytes = HeadBytes;
 
-        /// <summary>Adds a child to this level. Returns the children of a branch that is now complete, or null.</summary>
+        /// <summary>Adds a child. Returns the children of a branch that is now complete, or null.</summary>
         public List<Child>? Add(Child child)
         {
             if (_open.Count >= ChildrenMin && PagesFor(_bytes + child.Bytes) > PagesFor(_bytes))

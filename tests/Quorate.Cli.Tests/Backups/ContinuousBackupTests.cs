@@ -127,9 +127,10 @@ public sealed class ContinuousBackupTests : IAsyncLifetime
         await PutAndAwaitSaveAsync("a");
 
         // Windows cannot move a directory while the node lists it.
-        await Wait.UntilAsync(() => Record.Exception(() => Directory.Move(_destination, $"{_destination}.away")) is null);
+        var away = $"{_destination}.away";
+        await Wait.UntilAsync(() => Record.Exception(() => Directory.Move(_destination, away)) is null);
         await _log.AwaitAsync("The continuous backup failed");
-        Directory.Move($"{_destination}.away", _destination);
+        Directory.Move(away, _destination);
         await PutAndAwaitSaveAsync("b");
 
         Assert.DoesNotContain(_log.Lines, static line => line.Contains("is missing") || line.Contains("the base"));

@@ -76,7 +76,7 @@ public sealed class S3DrillTests(ITestOutputHelper output) : IAsyncLifetime
 
         // The test restores twice. The first restore omits --bump-revision, which would change the store's hash, so
         // that the hashes before and after the restore can be compared.
-        var restore = Documented("restore backup.db").Replace("backup.db", "\"$backup\"");
+        var restore = Documented("restore backup.db");
         await LoseDisksAndRestoreAsync(Regex.Replace(restore, @"--bump-revision \d+ --mark-compacted", ""));
         Assert.Equal(hashes, await HashesAsync());
 
@@ -174,7 +174,8 @@ public sealed class S3DrillTests(ITestOutputHelper output) : IAsyncLifetime
 
         await ShellAsync(
         [
-            Documented("snapshot list"),
+            Documented("snapshot merge"),
+            Documented("snapshot verify"),
             .. _cluster.Nodes.Select(node =>
                 Regex.Replace(restore, @"--name n1 --data-dir \S+", $"--name {node.Name} --data-dir {node.Name}")),
         ]);

@@ -18,8 +18,8 @@ public sealed class RevertInPartsLimitTests : RealNode
 
         Assert.Equal((1, 0L), (run.ExitCode, await CountAsync("p/")));
         Assert.Contains("raise --quota-backend-bytes", run.Error);
-        var before = await Client.Kv.GetAsync(KeyRange.Prefix("p/"), new() { Revision = deleted - 1, CountOnly = true });
-        Assert.Equal(Keys, before.Count);
+        var before = new GetOptions { Revision = deleted - 1, CountOnly = true };
+        Assert.Equal(Keys, (await Client.Kv.GetAsync(KeyRange.Prefix("p/"), before)).Count);
     }
 
     [Fact]

@@ -40,7 +40,7 @@ internal sealed class MergeNotes
 
     /// <summary>Returns the end of an error, which names another chain that has a point; empty if none does.</summary>
     public string AdviseChainWith(BackupPoint point, string source) =>
-        _others.Find(point.Point).Find(choice => choice.Chain.Source != source && choice.Last.Path != source) is { } other
+        _others.Find(point.Point).Find(one => one.Chain.Source != source && one.Last.Path != source) is { } other
             ? $". Another backup may have that point: run `{_request.Suggest(other.Last.Path, _context, point)}`"
             : "";
 
@@ -78,7 +78,7 @@ internal sealed class MergeNotes
         return [.. notes, .. later];
     }
 
-    // In a directory each member has its own changes, and the newest backup may be that of the member that failed first.
+    // In a directory each member has its own changes, and the newest backup may be from the member that failed first.
     private IEnumerable<string> OfLaterChains(OpenChain chain)
     {
         if (_listingError is not null)

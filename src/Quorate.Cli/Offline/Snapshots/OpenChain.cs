@@ -43,7 +43,7 @@ internal sealed class OpenChain : IDisposable
     /// <inheritdoc cref="ChainReader.HasBase"/>
     public bool HasBase => _reader!.HasBase;
 
-    /// <summary>Reads a backup with its changes up to a point, or the chain that ends with a base or increment.</summary>
+    /// <summary>Reads a backup with its changes up to a point, or the chain up to a base or increment.</summary>
     /// <exception cref="CommandException">A file is missing or damaged, or the chain lacks the point.</exception>
     public static OpenChain From(string source, BackupPoint? point, MergeRequest request, CliContext context) =>
         new OpenChain(source, request, context).Read(point, followsChanges: true);

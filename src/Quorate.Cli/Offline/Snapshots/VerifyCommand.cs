@@ -69,7 +69,8 @@ internal static class VerifyCommand
 
         var revision = chain.State.OldestRevision.Value;
         var (stamped, unixMs) = chain.State.Times.FirstOrDefault(one => one.Revision >= revision);
-        return new(revision, stamped == 0 ? chain.TakenAt : DateTimeOffset.FromUnixTimeMilliseconds(unixMs), chain.Source);
+        var time = stamped == 0 ? chain.TakenAt : DateTimeOffset.FromUnixTimeMilliseconds(unixMs);
+        return new(revision, time, chain.Source);
     }
 
     private static void Validate(OpenChain chain, CliContext context)

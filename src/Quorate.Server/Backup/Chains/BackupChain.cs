@@ -13,7 +13,8 @@ internal sealed record ChainFile(string Path, long Revision, DateTimeOffset Take
 /// <param name="Writer">The member and the data directory that wrote the backup.</param>
 /// <param name="Files">Oldest first; never empty. Their revisions do not decrease.</param>
 /// <param name="Source">The file to name in a merge of the whole chain.</param>
-internal sealed record BackupChain((NodeId Member, uint? Directory) Writer, IReadOnlyList<ChainFile> Files, string Source)
+internal sealed record BackupChain(
+    (NodeId Member, uint? Directory) Writer, IReadOnlyList<ChainFile> Files, string Source)
 {
     public ChainFile Start => Files[0];
 
@@ -39,7 +40,8 @@ internal sealed record BackupChain((NodeId Member, uint? Directory) Writer, IRea
         {
             var folder = destination.ChangesOf(backup.ToString());
             var first = new ChainFile(destination.PathOf(backup.ToString()), backup.Revision, backup.TakenAt);
-            var changes = ChangesName.Of(folder.List(cancellationToken))
+            var hasFolder = folders.Contains(ChangesName.FolderOf(backup.ToString()));
+            var changes = ChangesName.Of(hasFolder ? folder.List(cancellationToken) : [])
                 .Select(name => new ChainFile(folder.PathOf(name.ToString()), name.Revision, name.TakenAt));
             var branches = SplitAtRollbacks(hasBackup ? changes.Prepend(first) : changes);
             return branches.Select(branch => new BackupChain(

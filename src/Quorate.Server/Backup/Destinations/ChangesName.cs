@@ -27,7 +27,7 @@ internal sealed partial record ChangesName(
     /// <summary>The name of a backup's changes folder, which is the same after gunzip or gpg.</summary>
     public static string FolderOf(string backup) => BackupSuffix().Replace(backup, "") + FolderSuffix;
 
-    /// <summary>The backup that a folder belongs to, without knowing its compression; null for another folder.</summary>
+    /// <summary>The backup that a folder belongs to, as if it were uncompressed; null for another folder.</summary>
     public static BackupName? BackupOf(string folder) => folder.EndsWith(FolderSuffix, StringComparison.Ordinal)
         ? BackupName.Parse($"{folder[..^FolderSuffix.Length]}.db")
             ?? BackupName.Parse($"{folder[..^FolderSuffix.Length]}.db.gpg")

@@ -121,8 +121,8 @@ internal static class BackupSchema
     }
 
     /// <summary>
-    /// Encodes versions for the key bucket, with the bump marker if it is not <c>None</c>. Each entry is valid until the
-    /// next one is read.
+    /// Encodes versions for the key bucket, with the bump marker if it is not <c>None</c>. Each entry is valid until
+    /// the next one is read.
     /// </summary>
     public static IEnumerable<BoltEntry> KeysOf(
         Revision marker, IEnumerable<(KeyVersion, int)> history, bool isOutline, CancellationToken cancellationToken)

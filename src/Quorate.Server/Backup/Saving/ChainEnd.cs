@@ -18,11 +18,12 @@ internal sealed record ChainEnd(
     public bool NeedsBackup => Needs[0].Name == Backup;
 
     /// <summary>Describes the file that has been read from <paramref name="source"/>.</summary>
-    public static ChainEnd Of(string backup, string file, long bytes, OpenBackup source, ChainEnd? parent = null) => new(
-        backup, new IncrementParent(file, source.Digest), source.Revision, source.AppliedIndex, source.ShortenedTo,
-        (parent?.Needs ?? []).Add((file, bytes)));
+    public static ChainEnd Of(string backup, string file, long bytes, OpenBackup source, ChainEnd? parent = null) =>
+        new(
+            backup, new IncrementParent(file, source.Digest), source.Revision, source.AppliedIndex, source.ShortenedTo,
+            (parent?.Needs ?? []).Add((file, bytes)));
 
-    /// <summary>Returns the first needed file that a listing lacks or has with another size, and what is wrong.</summary>
+    /// <summary>Returns the first needed file that is missing or has another size, and what is wrong.</summary>
     public (string Name, string Fault)? FindBreak(IEnumerable<StoredFile> listing)
     {
         var sizes = listing.ToLookup(static file => file.Name, static file => file.Bytes);

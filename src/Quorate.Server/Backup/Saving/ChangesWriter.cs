@@ -265,7 +265,8 @@ internal sealed partial class ChangesWriter(
         var files = folder.List(stopping);
         var names = ChangesName.Of(files);
         _savesSinceInspection = 0;
-        if (_last?.FindBreak(_last.NeedsBackup ? [.. files, .. _destination.List(stopping)] : files) is var (name, fault))
+        var backups = _last is { NeedsBackup: true } ? _destination.List(stopping) : [];
+        if (_last?.FindBreak(files.Concat(backups)) is var (name, fault))
         {
             var path = name == backup ? _destination.PathOf(name) : folder.PathOf(name);
             LogBroken(logger, path, fault);
