@@ -7,8 +7,8 @@ public sealed class BackupPacerTests
 {
     [Theory]
     [InlineData(0, 0, 0)]
-    [InlineData(0.03, 0.05, 0.1)]
-    [InlineData(1, 5.9, 6)]
+    [InlineData(0.03, 0.05, 0.15)]
+    [InlineData(1, 14.8, 15)]
     public void Pauses_grow_with_the_time_that_writes_take(double syncingShare, double ratioMin, double ratioMax)
     {
         var time = new FakeTimeProvider();

@@ -9,10 +9,10 @@ namespace Quorate.Server;
 /// </summary>
 internal sealed class BackupPacer(NodeMetrics metrics)
 {
-    private const int PausePerWriteTime = 2;
+    private const int PausePerWriteTime = 3;
 
-    // Under any load, a backup works for a seventh of the time.
-    private const int PausePerWorkMax = 6;
+    // Under any load, a backup works for a sixteenth of the time.
+    private const int PausePerWorkMax = 15;
 
     // Shorter pauses add up, because a thread cannot sleep more exactly.
     private static readonly TimeSpan PauseMin = TimeSpan.FromMilliseconds(1);
