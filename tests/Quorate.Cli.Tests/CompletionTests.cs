@@ -7,7 +7,7 @@ public sealed class CompletionTests(RealNode node) : IClassFixture<RealNode>
 {
     [Theory]
     [InlineData("sna", "snapshot")]
-    [InlineData("snapshot ", "list members merge restore save status")]
+    [InlineData("snapshot ", "list members merge restore save status verify")]
     [InlineData("--endpoints a:1 endpoint h", "hashkv health")]
     [InlineData("snapshot restore f --bu", "--bump-revision")]
     [InlineData("get a -w j", "json")]

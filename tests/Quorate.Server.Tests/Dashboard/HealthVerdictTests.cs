@@ -65,7 +65,9 @@ public sealed class HealthVerdictTests
             var lost = await WaitForAsync(nodes[0], "No quorum: 1 of 3 voters reachable, 2 needed");
 
             Assert.Equal(("degraded", "unwritable"), ($"{degraded["verdict"]}", $"{lost["verdict"]}"));
-            Assert.Equal("""["n2","n3"]""", lost["down"]!.ToJsonString());
+
+            // Members are listed by id, which depends on their ports.
+            Assert.Equal(["n2", "n3"], lost["down"]!.AsArray().Select(static name => $"{name}").Order());
         }
         finally
         {
