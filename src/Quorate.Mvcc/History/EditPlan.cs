@@ -75,13 +75,17 @@ internal sealed class EditPlan
     /// <summary>The size of the commit; see <see cref="TransactionLimits.SizeOf"/>.</summary>
     public long Bytes { get; private set; }
 
+    /// <summary>The growth of this part and of the unwritten ones before it; zero for a whole edit.</summary>
+    public EditGrowth Growth => _part is null
+        ? default
+        : Changes.Pairs.Aggregate(_part.Unwritten, (sum, write) => sum.Add(write, _view.Root.Segments is null));
+
     /// <summary>
-    /// The growth of this part and of the unwritten ones before it. It is zero for the last part and for a whole edit,
-    /// after which no history is needed.
+    /// Whether <see cref="Growth"/> must fit beside the history. That holds for a write that other parts follow, and
+    /// for the last of several dry runs, which has the total.
     /// </summary>
-    public EditGrowth Growth => _part is { End.IsEmpty: false }
-        ? Changes.Pairs.Aggregate(_part.Unwritten, (sum, write) => sum.Add(write, _view.Root.Segments is null))
-        : default;
+    public bool NeedsSpace => _part is { } part
+        && (_preview is null ? part.End.IsEmpty && part.Unwritten.Bytes > 0 : !part.End.IsEmpty);
 
     /// <summary>Recognizes keys that a program owns although they have no lease.</summary>
     private Func<ReadOnlySpan<byte>, bool>? IsMembership { get; init; }

@@ -345,8 +345,6 @@ public sealed class QuorateServer : INodeControl, IAsyncDisposable
         using var cut = new CancellationTokenSource();
         if (isGraceful)
         {
-            // Only the leader writes to a shared destination, and the next one may be stopping too.
-            await SaveLastChangesAsync(_services.Backups?.Destination.IsShared == true);
             await HandOverAsync();
             await (_listener?.AnnounceStopAsync() ?? Task.CompletedTask);
         }
@@ -360,7 +358,10 @@ public sealed class QuorateServer : INodeControl, IAsyncDisposable
             _listener?.StopAsync(cut.Token) ?? Task.CompletedTask,
             _metricsListener?.StopAsync(cut.Token) ?? Task.CompletedTask);
         await DrainAsync(drained);
-        await SaveLastChangesAsync(isGraceful);
+        if (isGraceful && !_node.HasFailed && _services.Backups?.Changes is { } changes)
+        {
+            await _supervisor.TryRunAsync("last increment", changes.SaveLastAsync, CancellationToken.None);
+        }
 
         // Fail the requests that still wait for the member, and give them a moment to send their responses.
         await _node.StopLoopsAsync();
@@ -383,11 +384,6 @@ public sealed class QuorateServer : INodeControl, IAsyncDisposable
         _logger.Stopped(asker);
         _logQueue?.Flush();
     }
-
-    private Task SaveLastChangesAsync(bool isDue) =>
-        isDue && !_node.HasFailed && _services.Backups?.Changes is { } changes
-            ? _supervisor.TryRunAsync("last increment", changes.SaveLastAsync, CancellationToken.None)
-            : Task.CompletedTask;
 
     // Without a leadership transfer, the cluster would have no leader for an election timeout.
     private async Task HandOverAsync()

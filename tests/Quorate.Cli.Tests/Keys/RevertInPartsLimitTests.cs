@@ -17,7 +17,7 @@ public sealed class RevertInPartsLimitTests : RealNode
         var run = await RunAsync("revert", "--revision", $"{deleted}", "--in-parts", "--yes");
 
         Assert.Equal((1, 0L), (run.ExitCode, await CountAsync("p/")));
-        Assert.Contains("raise --quota-backend-bytes", run.Error);
+        Assert.Matches("need 6 MiB of quota .* raise --quota-backend-bytes", run.Error);
         var before = new GetOptions { Revision = deleted - 1, CountOnly = true };
         Assert.Equal(Keys, (await Client.Kv.GetAsync(KeyRange.Prefix("p/"), before)).Count);
     }

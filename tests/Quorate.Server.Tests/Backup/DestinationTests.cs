@@ -188,6 +188,45 @@ public sealed class DestinationTests : IDisposable
     }
 
     [Fact]
+    public async Task Drill_with_all_writes_of_an_idle_cluster_does_not_win_over_its_later_backups()
+    {
+        using var drill = new SimulatedCluster(_place, id: 1) { DirectoryId = 2 };
+        _production.Put(At(0));
+        _production.SaveBackup(member: 1, At(1));
+        drill.Put(At(0));
+        drill.Put(At(9));
+        drill.SaveBackup(member: 1, At(10));
+
+        _production.SaveBackup(member: 1, At(20));
+        _production.SaveBackup(member: 1, At(30));
+
+        Assert.Contains("different histories", (await MergeAsync([_place])).Error);
+    }
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(9)]
+    public async Task Time_before_a_restore_gives_the_writes_that_the_restore_lost(int writesBeforeBackup)
+    {
+        using var restored = new SimulatedCluster(_place, id: 2);
+        var old = _production.SaveBackup(member: 1, At(0));
+        _production.Put(At(1));
+        _production.Put(At(2));
+        _production.SaveChanges(member: 1, At(3));
+        Enumerable.Range(0, writesBeforeBackup).ToList().ForEach(_ => restored.Put(At(60)));
+        restored.SaveBackup(member: 1, At(61));
+        Enumerable.Range(0, 9).ToList().ForEach(_ => restored.Put(At(62)));
+        restored.SaveChanges(member: 1, At(63));
+
+        foreach (var source in new[] { _place, old })
+        {
+            var run = await MergeAsync([source], "--at", $"{At(30):O}");
+
+            Assert.Equal((0, "1-1"), (run.ExitCode, ReadValue()));
+        }
+    }
+
+    [Fact]
     public async Task Point_in_another_chain_fails_for_a_file_and_names_that_chain()
     {
         var dead = _production.SaveBackup(member: 1, At(0));

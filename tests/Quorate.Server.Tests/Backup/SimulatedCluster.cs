@@ -18,9 +18,11 @@ internal sealed class SimulatedCluster : IApplySink, IDisposable
 
     public SimulatedCluster(string folder, uint id)
     {
-        (_folder, _id) = (folder, id);
+        (_folder, _id, DirectoryId) = (folder, id, id);
         Apply(new FeatureLevelCommand(FeatureLevels.Latest), default);
     }
+
+    public uint DirectoryId { get; init; }
 
     public List<(DateTimeOffset Time, long Revision, string Value)> Writes { get; } = [];
 
@@ -43,7 +45,8 @@ internal sealed class SimulatedCluster : IApplySink, IDisposable
     public string SaveBackup(int member, DateTimeOffset time)
     {
         using var view = _machine.OpenView();
-        var name = $"{new BackupName(new NodeId((ulong)member), _id, time, view.Revision.Value, IsGzip: false)}";
+        var name = new BackupName(new NodeId((ulong)member), DirectoryId, time, view.Revision.Value, IsGzip: false)
+            .ToString();
         _ends[member] = (name, Save(_folder, name, BackupStream.Of(view, default)), view.Revision, 0);
         SavedRevision = view.Revision.Value;
         return Path.Combine(_folder, name);

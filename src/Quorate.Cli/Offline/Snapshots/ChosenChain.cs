@@ -29,14 +29,11 @@ internal sealed record ChosenChain(OpenChain Chain, DestinationSearch? Search, L
         var chain = search.Open(point);
         var chosen = search.Chosen!;
         var coversPoint = point is not null && !point.IsAfter(chosen.End);
-        List<string> notes =
-        [
-            $"chose {chosen.Source}, which {(coversPoint ? "covers that point" : "reaches furthest")}",
-            .. MergeNotes.OfUnknownFiles(chain),
-        ];
+        var reason = point is null ? "reaches furthest" : coversPoint ? "covers that point" : "ends before that point";
+        List<string> notes = [$"chose {chosen.Source}, which {reason}", .. MergeNotes.OfUnknownFiles(chain)];
         if (point?.Point.Time is not null && !coversPoint)
         {
-            notes.Add($"nothing was saved after {chosen.End.State}, so any writes between then and the point are lost");
+            notes.Add($"nothing was saved after {chosen.End.State}, so any later writes up to the point are lost");
         }
 
         return new(chain, search, notes);

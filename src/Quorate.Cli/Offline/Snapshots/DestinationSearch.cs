@@ -29,7 +29,7 @@ internal sealed class DestinationSearch
             }
         }
 
-        Finder = new ChainFinder(_chains, context.Time.GetUtcNow());
+        Finder = request.CreateFinder(_chains, context);
         if (_chains is [])
         {
             var list = ShellLine.Of(context.Called, ["snapshot", "list", destinations[0]]);
@@ -53,27 +53,28 @@ internal sealed class DestinationSearch
     public OpenChain Open(BackupPoint? point)
     {
         RequireOneHistory(point);
-        var choices = Finder.Find(point?.Point ?? default);
+        List<BackupChain> failed = [];
         CommandException? first = null;
-        foreach (var (chain, last) in choices)
+        foreach (var (chain, last) in Finder.Find(point?.Point ?? default))
         {
             try
             {
                 var opened = OpenChain.UpTo(last, point, _request, _context);
-                Explain(chain, point is null);
+                Explain(chain, failed, isNewest: point is null);
                 return opened;
             }
             catch (CommandException fault)
             {
                 first ??= fault;
-                PassedOver.Add((chain.Source, fault.Message));
+                failed.Add(chain);
+                PassedOver.Add((last.Path, fault.Message));
             }
         }
 
         throw first is null
             ? CommandException.Usage(
                 $"{OpenChain.AtOption} {point!.Revision} is after the last revision, {Finder.Furthest[0].End.Revision}")
-            : first.With(AdviseOtherChain(choices, point));
+            : first.With(AdviseOtherChain(failed, point));
     }
 
     /// <summary>Opens the oldest backup that is intact; null if the chosen chain has nothing older.</summary>
@@ -87,7 +88,7 @@ internal sealed class DestinationSearch
             }
             catch (CommandException fault)
             {
-                PassedOver.Add((chain.Start.Path, fault.Message));
+                PassedOver.Add(($"{chain.Start.Path} for the oldest point", fault.Message));
             }
         }
 
@@ -104,7 +105,7 @@ internal sealed class DestinationSearch
 
     private void RequireOneHistory(BackupPoint? point)
     {
-        if (Finder.FindRivals(HasLastWrite) is not [_, ..] rivals)
+        if (Finder.FindRivals() is not [_, ..] rivals)
         {
             return;
         }
@@ -112,8 +113,8 @@ internal sealed class DestinationSearch
         _context.Error.WriteLine("These backups have different histories:");
         foreach (var chain in rivals.Prepend(Finder.Furthest[0]))
         {
-            var choice = point is null ? null : Finder.Narrow(chain).Find(point.Point).FirstOrDefault();
-            var command = _request.Suggest(choice?.Last.Path ?? chain.Source, _context, point);
+            var source = point is null ? chain.Source : Finder.FindInHistoryOf(chain, point.Point)?.Last.Path;
+            var command = source is null ? "it does not reach that point" : _request.Suggest(source, _context, point);
             var member = $"{chain.Writer.Member.Value:x16}";
             _context.Error.WriteLine(TerminalText.Escape($"  member {member}, up to {chain.End.State}:"));
             _context.Error.WriteLine(TerminalText.Escape($"    {command}"));
@@ -121,39 +122,18 @@ internal sealed class DestinationSearch
 
         throw new CommandException(
             "two clusters wrote to the same place, or one has lost writes; run the command above for the history that "
-            + "you want. To end this question, move the backups of the others elsewhere")
+            + "you want. To end this question, move the files of the other histories elsewhere")
         {
             Code = "conflict",
         };
     }
 
-    // A file that cannot be read proves nothing.
-    private bool? HasLastWrite(ChainFile file, ChainFile other)
-    {
-        try
-        {
-            return Read(other, LastWrite.Of) is { } write ? Read(file, write.IsIn) : null;
-        }
-        catch (CommandException)
-        {
-            return null;
-        }
-
-        T Read<T>(ChainFile one, Func<BackupState, T> read)
-        {
-            var input = _request.InputOf(one.Path, ifDamaged: null, _context);
-            using var content = input.Open();
-            return input.Check(() => read(BackupFile.ReadAlone(content)));
-        }
-    }
-
-    private void Explain(BackupChain chosen, bool isNewest)
+    private void Explain(BackupChain chosen, List<BackupChain> failed, bool isNewest)
     {
         Chosen = chosen;
-        var failed = PassedOver.Select(static one => one.Path).ToList();
         PassedOver.AddRange(
             from chain in Finder.LatestOfEachWriter
-            where isNewest && chain != chosen && !failed.Contains(chain.Source)
+            where isNewest && chain != chosen && !failed.Contains(chain)
             select (chain.Source, $"it ends at {chain.End.State}"));
         PassedOver.AddRange(
             from file in _unscheduled
@@ -162,10 +142,15 @@ internal sealed class DestinationSearch
             select (file.Path, $"it is not a scheduled backup{(isNewer ? ", but it is newer" : "")}"));
     }
 
-    private string AdviseOtherChain(List<ChainChoice> failed, BackupPoint? point)
+    private string AdviseOtherChain(List<BackupChain> failed, BackupPoint? point)
     {
-        var next = Finder.Furthest.Except(failed.Select(static choice => choice.Chain))
-            .FirstOrDefault(chain => point is null || point.IsAfter(chain.End));
+        var oldest = _chains.MinBy(static chain => chain.Start.TakenAt)!.Start;
+        if (point?.IsAfter(oldest) == false)
+        {
+            return $". The oldest backup has {oldest.State}";
+        }
+
+        var next = Finder.Furthest.Except(failed).FirstOrDefault(chain => point is null || point.IsAfter(chain.End));
         return next is null
             ? ""
             : $". Another backup reaches {next.End.State}: run `{_request.Suggest(next.Source, _context)}`";

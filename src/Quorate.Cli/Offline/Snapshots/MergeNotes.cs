@@ -26,7 +26,7 @@ internal sealed class MergeNotes
             _listingError = fault.Message;
         }
 
-        _others = new ChainFinder(chains, context.Time.GetUtcNow());
+        _others = request.CreateFinder(chains, context);
     }
 
     /// <summary>Returns the position of the first file after the last rollback; 0 if there was none.</summary>
@@ -40,7 +40,8 @@ internal sealed class MergeNotes
 
     /// <summary>Returns the end of an error, which names another chain that has a point; empty if none does.</summary>
     public string AdviseChainWith(BackupPoint point, string source) =>
-        _others.Find(point.Point).Find(one => one.Chain.Source != source && one.Last.Path != source) is { } other
+        _others.Find(point.Point).FirstOrDefault(one => one.Chain.Source != source && one.Last.Path != source)
+            is { } other
             ? $". Another backup may have that point: run `{_request.Suggest(other.Last.Path, _context, point)}`"
             : "";
 
@@ -49,7 +50,8 @@ internal sealed class MergeNotes
     {
         var mayEndEarly = point.Point.Time is { } time && chain.Revision == chain.State.Revision.Value
             && !(chain.TakenAt > time && chain.TakenAt <= _context.Time.GetUtcNow());
-        if (mayEndEarly && _others.Find(point.Point) is [var (_, last), ..] && last.Revision > chain.Revision)
+        if (mayEndEarly && _others.Find(point.Point).FirstOrDefault() is var (_, last)
+            && last.Revision > chain.Revision)
         {
             throw CommandException.Usage(
                 $"this backup ends at revision {chain.Revision}, which may be before that point. Another one reaches "

@@ -32,6 +32,29 @@ internal sealed record MergeRequest(string? Output, IBackupCipher? Cipher, strin
             IfDamaged = ifDamaged,
         };
 
+    /// <summary>Returns a finder that reads files with this request's key. An unreadable one proves nothing.</summary>
+    public ChainFinder CreateFinder(IReadOnlyList<BackupChain> chains, CliContext context)
+    {
+        return new ChainFinder(chains, context.Time.GetUtcNow(), (later, earlier) =>
+        {
+            try
+            {
+                return Read(earlier, LastWrite.Of) is { } write ? Read(later, write.IsContinuedBy) : null;
+            }
+            catch (CommandException)
+            {
+                return null;
+            }
+        });
+
+        T Read<T>(ChainFile file, Func<BackupState, T> read)
+        {
+            var input = InputOf(file.Path, ifDamaged: null, context);
+            using var content = input.Open();
+            return input.Check(() => read(BackupFile.ReadAlone(content)));
+        }
+    }
+
     /// <summary>Turns a failure to build or write the output into an error for the user.</summary>
     public T Guard<T>(Func<T> write)
     {

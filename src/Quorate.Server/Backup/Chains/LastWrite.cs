@@ -13,16 +13,16 @@ internal sealed record LastWrite(byte[] Key, byte[] Value)
         .Where(entry => BackupSchema.DecodeRevision(entry.Key.Span).Revision == state.Revision)
         .Select(static entry => new LastWrite(entry.Key.ToArray(), entry.Value.ToArray())).FirstOrDefault();
 
-    /// <summary>Whether a file that reaches this write's revision has it; null if that part is compacted.</summary>
-    public bool? IsIn(BackupState state)
+    /// <summary>Whether a file that reaches this revision continues the write; null if that is compacted.</summary>
+    public bool? IsContinuedBy(BackupState state)
     {
-        if (state.VersionEntries.Any(IsSame))
+        // A cluster that was restored with a bump never had a revision below that, even if it has inherited the write.
+        if (Revision < state.BumpMarker)
         {
-            return true;
+            return false;
         }
 
-        // A cluster that was restored with a bump never had a revision below that.
-        return Revision > state.OldestRevision || Revision < state.BumpMarker ? false : null;
+        return state.VersionEntries.Any(IsSame) ? true : Revision > state.OldestRevision ? false : null;
     }
 
     private bool IsSame(BoltEntry entry) => entry.Key.Span.SequenceEqual(Key) && entry.Value.Span.SequenceEqual(Value);

@@ -32,9 +32,6 @@ internal sealed partial class ChangesWriter(
 
     private static readonly TimeSpan HeldBaseRetry = TimeSpan.FromSeconds(1);
 
-    // This delays a shutdown, so it is short.
-    private static readonly TimeSpan LastSaveTimeout = TimeSpan.FromSeconds(3);
-
     // Held during a save, and guards the fields that are not read by the properties.
     private readonly Lock _gate = new();
     private readonly IBackupDestination _destination = options.OpenRemote?.Invoke() ?? catalog.Destination;
@@ -49,7 +46,6 @@ internal sealed partial class ChangesWriter(
     // Whether the files in the folder are known not to merge, so that none of them counts as saved.
     private bool _isBroken;
     private volatile bool _holdsBackBases;
-    private volatile bool _hasLastSaveFailed;
 
     // The file of a failed attempt, which may exist all the same.
     private string? _unverified;
@@ -118,30 +114,6 @@ internal sealed partial class ChangesWriter(
         }
     }
 
-    /// <summary>Saves a last increment during a shutdown, or logs that it could not. It needs no quorum.</summary>
-    public async Task SaveLastAsync()
-    {
-        if (IsStandby || _hasLastSaveFailed)
-        {
-            return;
-        }
-
-        using var timeout = new CancellationTokenSource(LastSaveTimeout, time);
-        var token = timeout.Token;
-        try
-        {
-            await BackupThread.Start("quorate-changes", () => SaveLast(token)).WaitAsync(token);
-        }
-        catch (Exception error) when (BackupThread.IsExpected(error))
-        {
-            _hasLastSaveFailed = true;
-            var reason = token.IsCancellationRequested
-                ? $"the destination took more than {LastSaveTimeout.TotalSeconds} s"
-                : error.Message.TrimEnd('.');
-            LogLastNotSaved(logger, Saved?.Revision ?? 0, reason);
-        }
-    }
-
     public void Dispose() => _destination.Dispose();
 
     // Forgets the last file if another member may have written to the same folder since.
@@ -189,24 +161,6 @@ internal sealed partial class ChangesWriter(
         }
     }
 
-    private void SaveLast(CancellationToken cancellationToken)
-    {
-        lock (_gate)
-        {
-            FollowLeadership();
-            using var source = views.OpenApplied(cancellationToken);
-            if (_last is null ? source.Revision.Value <= Saved?.Revision : _last.AppliedIndex == source.AppliedIndex)
-            {
-                return;
-            }
-
-            var parent = ParentFor(source) ?? throw new IOException("they would need a complete copy of the store");
-
-            // Without a quorum, the file is known to have only the writes that were acknowledged by the last save.
-            SaveFile(parent.Backup, source, parent, _saved!.CurrentAt, cancellationToken);
-        }
-    }
-
     private void Save(string backup, CancellationToken stopping)
     {
         if (_last?.Backup != backup)
@@ -243,7 +197,8 @@ internal sealed partial class ChangesWriter(
 
     // Saves an increment, or a base if there is no parent.
     private ChainEnd SaveFile(
-        string backup, OpenBackup source, ChainEnd? parent, DateTimeOffset currentAt, CancellationToken stopping)
+        string backup, OpenBackup source, ChainEnd? parent, DateTimeOffset currentAt, CancellationToken stopping,
+        bool isLast = false)
     {
         var name = new ChangesName(
             ++_number, currentAt, member.Raft.Self, source.Revision.Value, IsBase: parent is null, options.Gzip,
@@ -251,7 +206,8 @@ internal sealed partial class ChangesWriter(
         var folder = _destination.ChangesOf(backup);
         var pieces = parent is null ? source.Read(stopping) : source.ReadAfter(parent, stopping);
         _unverified = name;
-        var bytes = catalog.WriteChanges(folder, name, folder.WhileWritableBy(member, pieces), stopping);
+        var bytes = catalog.WriteChanges(
+            folder, name, isLast ? pieces : folder.WhileWritableBy(member, pieces), stopping);
         _unverified = null;
         _last = ChainEnd.Of(backup, name, bytes, source, parent);
         OnCurrent(_last, currentAt);
@@ -357,10 +313,6 @@ internal sealed partial class ChangesWriter(
 
     [LoggerMessage(2268, LogLevel.Warning, "{Path} {Fault}, so the changes after it cannot be merged.")]
     private static partial void LogBroken(ILogger logger, string path, string fault);
-
-    [LoggerMessage(
-        2265, LogLevel.Warning, "The changes after revision {Revision} were not backed up before the stop: {Reason}.")]
-    private static partial void LogLastNotSaved(ILogger logger, long revision, string reason);
 
     [LoggerMessage(
         2269, LogLevel.Warning,

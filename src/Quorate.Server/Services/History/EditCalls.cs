@@ -237,7 +237,8 @@ internal sealed class EditCalls(IHostedMember member, KvCalls kv, HistoryCalls h
             return denial;
         }
 
-        if (plan.Growth is { Bytes: > 0 } growth && EditPin.NeededBy(edit, plan.Resolved) is { } needed
+        if (plan is { NeedsSpace: true, Growth: { Bytes: > 0 } growth }
+            && EditPin.NeededBy(edit, plan.Resolved) is { } needed
             && EditSpace.Check(member.Status, growth, needed) is { } shortage)
         {
             return shortage;

@@ -28,7 +28,7 @@ internal static class EditSpace
 
         return new Failure(
             FailureCode.PreconditionFailed,
-            $"the restored keys need at least {(exceeded.Needed >> 20) + 1} MiB of {exceeded.Resource} beside their "
+            $"the restored keys need {(exceeded.Needed >> 20) + 1} MiB of {exceeded.Resource} beside their "
             + $"history, but only {Math.Max(0, free) >> 20} MiB are free; {exceeded.Remedy}, and run the command "
             + $"again. Do not compact beyond revision {needed}, because that discards the keys");
     }
