@@ -10,9 +10,6 @@ internal static partial class PublicLine
     private const int RandomLettersMax = 128;
     private const int PacketStartLetters = 8;
 
-    // A ruler has fewer different characters than this.
-    private const int VarietyMin = 4;
-
     /// <summary>Returns what the first line is, such as "a comment"; null if it may be a secret.</summary>
     /// <param name="first">The first line.</param>
     /// <param name="rest">The later lines, without the white space around them.</param>
@@ -25,10 +22,13 @@ internal static partial class PublicLine
         }
 
         var isComment = hasMoreLines
-            ? CommentMark().IsMatch(first) || first.Distinct().Count() < VarietyMin
+            ? CommentMark().IsMatch(first) || IsRuler(first)
             : first.StartsWith("# ", StringComparison.Ordinal);
         return isComment ? "a comment" : null;
     }
+
+    private static bool IsRuler(string line) =>
+        line.All(letter => letter == line[0]) || !line.Any(char.IsLetterOrDigit);
 
     // The tag of a public key's packet, a length of one or two bytes, and the key's version.
     private static bool IsOpenPgpKey(string first, int letters) =>

@@ -50,7 +50,7 @@ test('the overview shows the last backup, and the failures of every member', asy
     await rename(join(folder, 'backups'), join(folder, 'gone'));
 
     await expect(page.getByText(/Scheduled backups are failing: /)).toBeVisible();
-    await expect(page.getByText('Scheduled backups are failing on n2')).toBeVisible();
+    await expect(page.getByText('backup_failing on n2')).toBeVisible();
   } finally {
     await cluster.stop();
     await rm(folder, { recursive: true });

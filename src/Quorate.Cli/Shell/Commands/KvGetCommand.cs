@@ -2,6 +2,7 @@ using System.CommandLine;
 using Quorate.Cli.Ctl.Keys;
 using Quorate.Cli.Ctl.Printing;
 using Quorate.Cli.Errors;
+using Quorate.Cli.Parsing;
 using Quorate.Cli.Platform;
 using Quorate.Client;
 using Shared;
@@ -73,7 +74,12 @@ internal sealed class KvGetCommand : KeyCommand
             await PrintAsync(parsed, session, printer, async (call, chosen) =>
             {
                 found = await request.RunAsync(call, chosen, cancellationToken);
-                await (found == 0 ? request.ReportMissingAsync(call, cancellationToken) : Task.CompletedTask);
+
+                // Permazen prints no hint.
+                if (found == 0 && session.Notation != ByteNotation.Hexadecimal)
+                {
+                    await request.ReportMissingAsync(call, cancellationToken);
+                }
             });
         }
 
