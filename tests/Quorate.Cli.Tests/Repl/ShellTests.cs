@@ -254,9 +254,7 @@ public sealed class ShellTests(RealNode node) : IClassFixture<RealNode>
 
         var run = await TypeAsync(store.Endpoint, keys, "--kv-mode");
 
-        Assert.Equal(
-            (0, "error: interrupted; the write may have been applied, so check before retrying\n"
-                + "key not found; the store is empty\n"),
+        Assert.Equal((0, "error: interrupted; the write may have been applied, so check before retrying\n"),
             (run.ExitCode, run.Error));
         Assert.EndsWith("KeyValue> get 03\nnull\nKeyValue>\n", TerminalScreen.Of(run.Out));
     }
