@@ -89,6 +89,8 @@ spec:
     spec:
       automountServiceAccountToken: false
       enableServiceLinks: false
+      # The preStop hook counts toward this, so the member itself keeps the usual 30 seconds.
+      terminationGracePeriodSeconds: 33
       securityContext:
         fsGroup: 10001
         fsGroupChangePolicy: OnRootMismatch
@@ -125,6 +127,7 @@ spec:
           volumeMounts:
             - {name: data, mountPath: /var/lib/quorate}
             - {name: scratch, mountPath: /mnt}
+            - {name: scratch, mountPath: /tmp}
           envFrom:
             - configMapRef: {name: quorate-maintenance, optional: true}
             - configMapRef: {name: quorate-replicas, optional: true}
@@ -228,6 +231,12 @@ spec:
             periodSeconds: 2
             timeoutSeconds: 5
             failureThreshold: 3
+          # The member keeps serving until kube-proxy has stopped sending it new connections.
+          # The built-in sleep action would need Kubernetes 1.30.
+          lifecycle:
+            preStop:
+              exec:
+                command: [sleep, "3"]
           resources:
             limits:
               memory: 4Gi
@@ -248,6 +257,7 @@ spec:
           volumeMounts:
             - {name: data, mountPath: /var/lib/quorate}
             - {name: scratch, mountPath: /mnt}
+            - {name: scratch, mountPath: /tmp}
           envFrom:
             - configMapRef: {name: quorate-maintenance, optional: true}
             - configMapRef: {name: quorate-replicas, optional: true}

@@ -89,8 +89,12 @@ def test_other_upgrades_are_accepted(upgrade, readiness, values):
     upgrade(readiness, values)
 
 
+def pod_spec(*flags):
+    return by_kind(render(*flags))["StatefulSet"]["spec"]["template"]["spec"]
+
+
 def test_every_container_gets_the_backup_key():
-    pod = by_kind(render(ALL_VALUES))["StatefulSet"]["spec"]["template"]["spec"]
+    pod = pod_spec(ALL_VALUES)
     containers = pod["containers"] + pod["initContainers"]
 
     assert {"name": "backup-key", "secret": {"secretName": "backup-key"}} in pod["volumes"]
@@ -98,6 +102,25 @@ def test_every_container_gets_the_backup_key():
     for container in containers:
         folder = next(mount["mountPath"] for mount in container["volumeMounts"] if mount["name"] == "backup-key")
         assert {"name": "QUORATE_BACKUP_KEY_FILE", "value": f"{folder}/prod.key"} in container["env"]
+
+
+# null removes the value, as `helm upgrade --reuse-values` from an older chart does.
+@pytest.mark.parametrize(("value", "command", "grace_period"), [
+    ("null", ["sleep", "3"], 33), ("45", ["sleep", "45"], 75), ("0", None, 30),
+])
+def test_the_shutdown_delay_extends_the_grace_period(value, command, grace_period):
+    pod = pod_spec("--set", f"shutdownDelaySeconds={value}")
+
+    assert pod["containers"][0].get("lifecycle") == (command and {"preStop": {"exec": {"command": command}}})
+    assert pod["terminationGracePeriodSeconds"] == grace_period
+
+
+@pytest.mark.parametrize(("path", "volume"), [("/other", "scratch"), ("/tmp", "own"), ("/tmp/", "own")])
+def test_every_container_has_one_volume_at_tmp(path, volume):
+    pod = pod_spec(ALL_VALUES, "--set-json", f"extraVolumeMounts={json.dumps([{'name': 'own', 'mountPath': path}])}")
+
+    for container in pod["containers"] + pod["initContainers"]:
+        assert [mount["name"] for mount in container["volumeMounts"] if "/tmp" in mount["mountPath"]] == [volume]
 
 
 def test_scaling_restarts_no_pod():

@@ -93,6 +93,10 @@ service:
   type: ClusterIP
   annotations: {}
 
+# How long a terminating pod keeps serving, so that new connections go to the others before its port closes. Raise it if
+# your load balancer needs longer to notice. The pod's grace period is 30 seconds more.
+shutdownDelaySeconds: 3
+
 zoneSpread:
   enabled: true
   # DoNotSchedule leaves a pod pending if it would unbalance the zones.

@@ -45,6 +45,16 @@ http{{ if include "quorate.tlsSecret" . }}s{{ end }}
 {{ mustToDate "2006-01-02T15:04:05Z07:00" .Values.restore.deadline | unixEpoch }}
 {{- end }}
 
+{{/* After `helm upgrade --reuse-values` from an older chart, the value is absent. */}}
+{{- define "quorate.shutdownDelay" -}}
+{{ hasKey .Values "shutdownDelaySeconds" | ternary .Values.shutdownDelaySeconds 3 | int }}
+{{- end }}
+
+{{/* Empty unless extraVolumeMounts has a /tmp of its own. Kubernetes rejects two mounts at one path. */}}
+{{- define "quorate.hasOwnTmp" -}}
+{{ range .Values.extraVolumeMounts }}{{ if eq (clean .mountPath) "/tmp" }}true{{ end }}{{ end }}
+{{- end }}
+
 {{/* What all containers share. It ends with the env list, so that a container can append to it. */}}
 {{- define "quorate.container" -}}
 {{- $name := include "quorate.name" . }}
@@ -62,6 +72,10 @@ securityContext:
 volumeMounts:
   - {name: data, mountPath: /var/lib/quorate}
   - {name: scratch, mountPath: /mnt}
+  {{- /* Setting TMPDIR instead would move a restore's decrypted copy from the data volume to the node's disk. */}}
+  {{- if not (include "quorate.hasOwnTmp" .) }}
+  - {name: scratch, mountPath: /tmp}
+  {{- end }}
   {{- if eq $scheme "https" }}
   - {name: tls, mountPath: /run/quorate/tls, readOnly: true}
   {{- end }}

@@ -1,6 +1,7 @@
 {{- include "quorate.validate" . }}
 {{- $name := include "quorate.name" . }}
-{{- $scheme := include "quorate.scheme" . -}}
+{{- $scheme := include "quorate.scheme" . }}
+{{- $shutdownDelay := include "quorate.shutdownDelay" . | int -}}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -29,6 +30,8 @@ spec:
       {{- end }}
       automountServiceAccountToken: false
       enableServiceLinks: false
+      # The preStop hook counts toward this, so the member itself keeps the usual 30 seconds.
+      terminationGracePeriodSeconds: {{ add $shutdownDelay 30 }}
       securityContext:
         {{- toYaml .Values.podSecurityContext | nindent 8 }}
       {{- range $field := list "imagePullSecrets" "nodeSelector" "tolerations" "priorityClassName" "affinity" }}
@@ -133,6 +136,14 @@ spec:
             periodSeconds: 2
             timeoutSeconds: 5
             failureThreshold: 3
+          {{- if $shutdownDelay }}
+          # The member keeps serving until kube-proxy has stopped sending it new connections.
+          # The built-in sleep action would need Kubernetes 1.30.
+          lifecycle:
+            preStop:
+              exec:
+                command: [sleep, {{ quote $shutdownDelay }}]
+          {{- end }}
           resources:
             {{- toYaml .Values.resources | nindent 12 }}
       initContainers:
