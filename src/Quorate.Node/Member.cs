@@ -100,6 +100,9 @@ public sealed partial class Member : IDisposable
     /// <inheritdoc cref="IHostedMember.CatchUp"/>
     internal CatchUp CatchUp => _catchUp.Current;
 
+    /// <inheritdoc cref="PeerHub.FindRemoteEnds"/>
+    internal IReadOnlyList<string> PeerRemoteEnds => _process.Hub.FindRemoteEnds();
+
     /// <inheritdoc cref="IHostedMember.HasLeft"/>
     internal bool HasLeft => _group.MembershipState.HasLeft || _process.Hub.Conflict is not null;
 
@@ -307,6 +310,7 @@ public sealed partial class Member : IDisposable
                 .Select(static alarm => new NodeId(alarm.MemberId))],
             Disk = Space.Disk.Usage,
             Connected = _process.Hub.FindConnected(),
+            LeaderReport = _group.HealthMonitor.VitalsOf(raft.Leader),
             State = (view.Hash, view.Applied),
             Syncs = _process.Log.Syncs,
             UnappliedBytes = _group.Apply.QueuedBytes,

@@ -96,6 +96,7 @@ internal static class CommandExamples
         new("member list", "List the members and their URLs"),
         new("member add new-node --peer-urls http://new.example:2380", "Add a node that is already running"),
         new("member remove old-node", "Remove the member named old-node"),
+        new("member remove old-node --drain 12s", "First give load balancers time to stop using it"),
         new("member update old-node --peer-urls http://new.example:2380", "Record that a member has moved"),
         new("member promote new-node", "Let the learner named new-node vote"),
         new("member replace old-node --peer-urls http://new.example:2380", "Replace a failed member"),

@@ -64,6 +64,13 @@ internal sealed class AdminClient(HttpCalls http, QuorateClientOptions options) 
         string nameOrId, bool force = false, CancellationToken cancellationToken = default) =>
         ChangeAsync(HttpMethod.Delete, PathOf(nameOrId), member: null, force, cancellationToken);
 
+    public Task DrainMemberAsync(string nameOrId, TimeSpan duration, CancellationToken cancellationToken = default)
+    {
+        ArgumentOutOfRangeException.ThrowIfLessThan(duration, TimeSpan.FromMilliseconds(1));
+        var path = $"{PathOf(nameOrId)}/drain?{_timeout}&duration={(long)duration.TotalMilliseconds}ms";
+        return SendAsync(new(HttpMethod.Post, path), static response => response.Header, cancellationToken);
+    }
+
     public Task<MemberChange> PromoteMemberAsync(string nameOrId, CancellationToken cancellationToken = default) =>
         ChangeAsync(HttpMethod.Post, $"{PathOf(nameOrId)}/promote", member: null, force: false, cancellationToken);
 

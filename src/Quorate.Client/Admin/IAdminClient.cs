@@ -83,6 +83,18 @@ public interface IAdminClient
     Task<MemberChange> RemoveMemberAsync(
         string nameOrId, bool force = false, CancellationToken cancellationToken = default);
 
+    /// <summary>
+    /// Makes a member fail its readiness probe for a while, so that load balancers stop sending it connections before
+    /// it is removed. The member keeps serving. The call returns as soon as the drain has begun.
+    /// </summary>
+    /// <param name="nameOrId">The member's name or hexadecimal ID.</param>
+    /// <param name="duration">How long the probe fails, up to an hour.</param>
+    /// <param name="cancellationToken">Cancels the call.</param>
+    /// <exception cref="QuorateException">The request was rejected, or the member cannot be reached.</exception>
+    /// <exception cref="NotSupportedException">A custom implementation of this interface does not offer it.</exception>
+    Task DrainMemberAsync(string nameOrId, TimeSpan duration, CancellationToken cancellationToken = default) =>
+        throw new NotSupportedException($"{GetType().Name} cannot drain a member.");
+
     /// <summary>Promotes a learner to a voter. Fails if the learner has not caught up.</summary>
     /// <param name="nameOrId">The learner's name or hexadecimal ID.</param>
     /// <param name="cancellationToken">Cancels the call.</param>

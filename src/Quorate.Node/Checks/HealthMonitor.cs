@@ -29,9 +29,11 @@ internal sealed class HealthMonitor(
 
     private const int RoundsRemembered = 6;
     private readonly int _roundTicks = Math.Max(1, context.Options.ElectionTicks / 2);
-    private readonly List<(Vitals Vitals, long Tick)> _reports = [];
     private readonly AlarmController _alarms = new(context, logger);
     private readonly DamagePolicy _damage = new(context, core, repairer);
+
+    // Replaced as a whole, because other threads read it.
+    private volatile (Vitals Vitals, long Tick)[] _reports = [];
     private IReadOnlyList<Alarm> _reportedAlarms = [];
     private Func<NodeId, Vitals?>? _vitalsOf;
     private long _nextTick;
@@ -86,10 +88,9 @@ internal sealed class HealthMonitor(
             _extraTick = Immediately;
         }
 
-        _reports.RemoveAll(known => known.Vitals.Member == vitals.Member);
         if (core.Config.Config.Contains(vitals.Member))
         {
-            _reports.Add((vitals, context.Clock.Now));
+            _reports = [.. _reports.Where(known => known.Vitals.Member != vitals.Member), (vitals, context.Clock.Now)];
             Preference.OnVitals(vitals);
             StallDetector.OnVitals(vitals);
         }
@@ -118,7 +119,17 @@ internal sealed class HealthMonitor(
         RunRoundIfDue(proposals);
     }
 
-    private Vitals? VitalsOf(NodeId member) => _reports.Find(known => known.Vitals.Member == member).Vitals;
+    /// <summary>A peer's latest health report; null if it has sent none recently. Thread-safe.</summary>
+    public Vitals? VitalsOf(NodeId member) => Array.Find(_reports, known => known.Vitals.Member == member).Vitals;
+
+    /// <summary>Has a leader report at once, because a restarted peer waits for that before it is ready.</summary>
+    public void OnLinkUp()
+    {
+        if (core.Leader == context.Self)
+        {
+            _extraTick = Immediately;
+        }
+    }
 
     // Runs one round: compares this member's hashes with the peers' reports and sends its own report. Then a leader
     // updates the alarms, and a corrupt member asks the host to discard its data once a quorum allows that.
@@ -147,8 +158,8 @@ internal sealed class HealthMonitor(
         _extraTick = Never;
         _wasShortOfSpace = Space.Disk.IsShort;
         var config = core.Config.Config;
-        _reports.RemoveAll(known =>
-            now - known.Tick > RoundsRemembered * _roundTicks || !config.Contains(known.Vitals.Member));
+        _reports = Array.FindAll(_reports, known =>
+            now - known.Tick <= RoundsRemembered * _roundTicks && config.Contains(known.Vitals.Member));
         using var view = state.OpenView();
         var own = ComputeVitals(view);
         var cluster = new ClusterVitals(config, [own, .. _reports.Select(static known => known.Vitals)]);
@@ -229,7 +240,7 @@ internal sealed class HealthMonitor(
             var allows = !own.IsCorrupt && !own.IsMissingValues && !alarms.StopsWrites
                 && cluster.Of(peer.Id) is { IsCorrupt: true }
                 && alarms.ClearsItself(new Alarm(peer.Id.Value, AlarmKind.Corrupt));
-            link.SendVitals(peer.Id, own with { AllowsRepair = allows });
+            link.SendVitals(peer.Id, own with { AllowsRepair = allows, IsFirstContact = !link.HasRestarted(peer.Id) });
         }
     }
 

@@ -23,6 +23,12 @@ internal sealed record Vitals
     /// </summary>
     public bool AllowsRepair { get; init; }
 
+    /// <summary>
+    /// Whether the receiver's process is the first of that member to connect to the sender's process. If not, the
+    /// receiver has restarted while the sender kept running. Earlier releases always send false.
+    /// </summary>
+    public bool IsFirstContact { get; init; }
+
     /// <summary>Whether the sender's free disk space is below the reserve.</summary>
     public bool IsShortOfSpace { get; init; }
 

@@ -103,6 +103,9 @@ public interface IHostedMember
     /// <summary>Whether files in use were deleted or replaced. Cheap.</summary>
     internal bool HasLostFiles => false;
 
+    /// <inheritdoc cref="PeerHub.FindRemoteEnds"/>
+    internal IReadOnlyList<string> PeerRemoteEnds => [];
+
     /// <summary>The startup replay's progress through the committed log, in percent; null once it is done.</summary>
     internal int? ReplayPercent => null;
 

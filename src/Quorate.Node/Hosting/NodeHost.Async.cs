@@ -135,6 +135,9 @@ public sealed partial class NodeHost
     bool IHostedMember.HasLeft => _member.HasLeft;
 
     /// <inheritdoc/>
+    IReadOnlyList<string> IHostedMember.PeerRemoteEnds => _member.PeerRemoteEnds;
+
+    /// <inheritdoc/>
     DiskStall IHostedMember.DiskStall => _member.DiskStall;
 
     /// <inheritdoc/>

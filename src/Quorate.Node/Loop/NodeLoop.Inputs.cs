@@ -53,6 +53,7 @@ internal sealed partial class NodeLoop
             case NodeInput.LinkUp up:
                 _context.Facts.RememberName(up.Peer, up.Name);
                 _core.PeerReturned(up.Peer);
+                _health.OnLinkUp();
                 break;
             case NodeInput.LinkDown down:
                 OnLinkDown(down);

@@ -134,6 +134,9 @@ public sealed class GroupLink
     /// <inheritdoc cref="PeerHub.FeatureLevelOf"/>
     internal uint FeatureLevelOf(NodeId peer) => _hub.FeatureLevelOf(peer);
 
+    /// <inheritdoc cref="PeerHub.HasRestarted"/>
+    internal bool HasRestarted(NodeId peer) => _hub.HasRestarted(peer);
+
     /// <inheritdoc cref="PeerHub.FailuresOf"/>
     internal LinkFailures FailuresOf(NodeId peer) => _hub.FailuresOf(peer);
 

@@ -20,6 +20,7 @@ public static partial class PeerCodec
     private const byte WantsCompactionFlag = 8;
     private const byte CandidacyFlag = 16;
     private const byte SetRetentionFlag = 64;
+    private const byte FirstContactFlag = 128;
 
     internal static bool TryWriteVitals(PeerBuffer target, NodeId to, Vitals vitals)
     {
@@ -35,7 +36,7 @@ public static partial class PeerCodec
         WriteMarks(target, vitals.Records);
         var flags = (vitals.IsShortOfMemory ? ShortOfMemoryFlag : 0) | (vitals.IsMissingValues ? MissingValuesFlag : 0)
             | (vitals.WantsCompaction ? WantsCompactionFlag : 0) | (vitals.Candidacy is null ? 0 : CandidacyFlag)
-            | (vitals.HasSetRetention ? SetRetentionFlag : 0);
+            | (vitals.HasSetRetention ? SetRetentionFlag : 0) | (vitals.IsFirstContact ? FirstContactFlag : 0);
         if (flags != 0)
         {
             target.U8((byte)flags);
@@ -77,6 +78,7 @@ public static partial class PeerCodec
             IsMissingValues = (flags & MissingValuesFlag) != 0,
             WantsCompaction = (flags & WantsCompactionFlag) != 0,
             HasSetRetention = (flags & SetRetentionFlag) != 0,
+            IsFirstContact = (flags & FirstContactFlag) != 0,
             Candidacy = (flags & CandidacyFlag) != 0 ? ReadCandidacy(ref reader) : null,
             Stalls = (flags & CandidacyFlag) != 0 && reader.Left > 0 ? ReadStalls(ref reader) : StallReport.None,
         };

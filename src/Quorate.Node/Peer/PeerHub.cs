@@ -162,6 +162,30 @@ public sealed partial class PeerHub
         }
     }
 
+    /// <inheritdoc cref="PeerLink.HasRestarted"/>
+    internal bool HasRestarted(NodeId peer)
+    {
+        lock (_gate)
+        {
+            return Find(peer) is { HasRestarted: true };
+        }
+    }
+
+    /// <summary>The remote ends of the established connections with members.</summary>
+    internal IReadOnlyList<string> FindRemoteEnds()
+    {
+        lock (_gate)
+        {
+            return
+            [
+                .. from link in _links
+                   where link.Info is not null
+                   from session in new[] { link.Current, link.Control }.OfType<PeerSession>()
+                   select session.Remote,
+            ];
+        }
+    }
+
     /// <summary>The handshake of a connected peer, or null.</summary>
     internal PeerHello? HelloOf(NodeId peer)
     {

@@ -100,6 +100,9 @@ internal sealed class PeerLink(NodeId id, PeerOutput output, RedialTimer redial,
     /// </summary>
     public bool HasSilentProcess { get; set; }
 
+    /// <summary>Whether more than one process of the peer has connected to this process.</summary>
+    public bool HasRestarted { get; private set; }
+
     public bool IsUp => _current is not null;
 
     /// <summary>The connection that we send data on; null if the peer is not connected.</summary>
@@ -177,6 +180,7 @@ internal sealed class PeerLink(NodeId id, PeerOutput output, RedialTimer redial,
         // election.
         if (IsOtherProcess(hello))
         {
+            HasRestarted = _lastBootNonce != 0;
             _lastBootNonce = hello.BootNonce;
             Redial.Reset();
         }

@@ -107,6 +107,9 @@ public sealed record MemberStatus
     /// <summary>The members that this one has a connection to.</summary>
     internal IReadOnlyList<NodeId> Connected { get; init; } = [];
 
+    /// <summary>The leader's latest health report; null on the leader, or if none has arrived.</summary>
+    internal Vitals? LeaderReport { get; init; }
+
     /// <summary>The rolling hash of the state, and the entry at which it was taken.</summary>
     public required (ulong Hash, AppliedId At) State { get; init; }
 

@@ -49,6 +49,12 @@ internal sealed class AdminGuard(IHostedMember member, bool isOpen, bool allowsR
     /// <summary>Whether a member's machine has this address.</summary>
     public async ValueTask<bool> IsMemberAsync(IPAddress source, CancellationToken cancellationToken)
     {
+        // After a member has moved, its name can resolve to its old address for as long as DNS caches that.
+        if (member.PeerRemoteEnds.Any(remote => PeerAddress.IsOfEndPoint(source, remote)))
+        {
+            return true;
+        }
+
         var status = member.Status;
         var lookups =
             from info in status.Members

@@ -172,6 +172,11 @@ internal static partial class ServerLog
         + "the firewalls between this host and the leader.")]
     public static partial void LinkStalled(this ILogger logger);
 
+    [LoggerMessage(
+        2297, LogLevel.Information,
+        "Draining, as requested by {Caller}: this member keeps serving, but /readyz fails for {Seconds} s.")]
+    public static partial void Draining(this ILogger logger, double seconds, string caller);
+
     [LoggerMessage(2295, LogLevel.Information, "Enabled authentication with the configured root password.")]
     public static partial void AuthBootstrapped(this ILogger logger);
 

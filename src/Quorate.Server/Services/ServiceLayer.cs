@@ -89,7 +89,8 @@ internal sealed class ServiceLayer : IDisposable
         Outgoing = node.Outgoing;
         Setup = new SetupCalls(member, Authorizer, settings, Outgoing, time);
         Ends = new EndCalls(member, Authorizer, settings, Outgoing, node.BeginStop);
-        Health = new HealthCalls(member, outages, Supervisor, UsualTimeout);
+        Drain = new Drain(member, Authorizer, time, logger);
+        Health = new HealthCalls(member, outages, new RestartGate(member, time), Drain, Supervisor, UsualTimeout);
     }
 
     public TimeProvider Time { get; }
@@ -180,6 +181,9 @@ internal sealed class ServiceLayer : IDisposable
 
     /// <summary>Shuts down all nodes of the cluster.</summary>
     public EndCalls Ends { get; }
+
+    /// <summary>Takes this member out of load balancers before its removal.</summary>
+    public Drain Drain { get; }
 
     public HealthCalls Health { get; }
 

@@ -39,6 +39,10 @@ internal static class PeerAddress
         return one.IsUnix || both[0].Intersect(both[1]).Any();
     }
 
+    /// <summary>Whether an address is that of an end point such as <c>10.0.0.2:41234</c>.</summary>
+    public static bool IsOfEndPoint(IPAddress address, string endPoint) =>
+        IPEndPoint.TryParse(endPoint, out var parsed) && Unmap(parsed.Address).Equals(Unmap(address));
+
     /// <summary>Whether an address belongs to the host of a peer URL, in either IP version.</summary>
     /// <remarks>
     /// A client URL may name a proxy, so it adds its addresses of one IP version only if those of the other version are

@@ -115,6 +115,25 @@ public sealed class MemberCommandTests
     }
 
     [Theory]
+    [InlineData(200, "")]
+    [InlineData(404, "warning: cannot drain n2: ")]
+    public async Task Remove_drains_the_member_first_and_continues_if_it_cannot(int drainStatus, string warning)
+    {
+        const string Drain = "POST /members/00000000000000b2/drain";
+        await using var node = await FakeCluster.StartAsync(
+            (Drain, drainStatus, """{"code":"not_found","message":"no such path"}"""),
+            ("DELETE /members/n2", 200, FakeCluster.Member(FakeCluster.N2)));
+
+        var run = await TestRun.OfAsync(["member", "remove", "n2", "--drain", "5ms", "--endpoints", node.Endpoint]);
+
+        Assert.Equal((0, warning.Length > 0), (run.ExitCode, run.Error.Length > 0));
+        Assert.StartsWith(warning, run.Error);
+        Assert.Equal(
+            [$"{Drain}?timeout=5000ms&duration=30005ms", "DELETE /members/n2?timeout=5000ms"],
+            FakeCluster.Changes(node));
+    }
+
+    [Theory]
     [InlineData("added to",
         "add", "n3", "--no-wait", "--peer-urls", Url)]
     [InlineData("removed from", "remove", "n3")]

@@ -48,6 +48,20 @@ public sealed class VitalsTests
     }
 
     [Fact]
+    public void First_contact_is_a_flag_that_earlier_releases_ignore()
+    {
+        var (plain, flagged) = (new PeerBuffer(), new PeerBuffer());
+
+        Assert.True(PeerCodec.TryWriteVitals(plain, new NodeId(2), Sample));
+        Assert.True(PeerCodec.TryWriteVitals(flagged, new NodeId(2), Sample with { IsFirstContact = true }));
+
+        var body = flagged.Written[PeerFrame.EnvelopeBytes..].ToArray();
+        Assert.Equal([.. plain.Written[PeerFrame.EnvelopeBytes..], 128], body);
+        Assert.True(PeerCodec.TryReadVitals(body, out var read));
+        Assert.True(read.IsFirstContact);
+    }
+
+    [Fact]
     public void Leader_priority_follows_the_fields_that_the_previous_release_reads()
     {
         var (plain, extended) = (new PeerBuffer(), new PeerBuffer());

@@ -70,6 +70,10 @@ internal sealed class FakeMember : IHostedMember, IDisposable
 
     public CatchUp CatchUp { get; set; }
 
+    public uint FeatureLevel { get; init; }
+
+    public IReadOnlyList<string> PeerRemoteEnds { get; set; } = [];
+
     PolicyTable IHostedMember.Policies => PolicyTable.Empty;
 
     AuthTable IHostedMember.Auth

@@ -93,6 +93,9 @@ internal class RunningNode : IAsyncDisposable
     /// <summary>Replaces the file system.</summary>
     public Storage.IFileSystem? Files { get; set; }
 
+    /// <summary>Wraps the peer transport.</summary>
+    public Func<IPeerTransport, IPeerTransport>? WrapTransport { get; set; }
+
     /// <summary>Replaces the member's clock.</summary>
     public TimeProvider? Clock { get; set; }
 
@@ -169,6 +172,7 @@ internal class RunningNode : IAsyncDisposable
         Backup = Backup,
         Files = Files,
         Clock = Clock,
+        WrapTransport = WrapTransport,
         Limits = Limits,
         Auth = Auth,
         ConnectionsMax = ConnectionsMax,

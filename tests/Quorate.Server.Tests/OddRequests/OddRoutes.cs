@@ -95,6 +95,7 @@ internal sealed class OddRoutes(OddValues values)
             (Some(["verbose", "serializable", "exclude"]), null),
         "/alarms" or "/members/*/promote" or "/leader/step-down" or "/election" or "/init" or "/info" =>
             (Some(OfCluster), null),
+        "/members/*/drain" => ([.. Some(OfCluster), "duration"], null),
         "/top" => ([.. Some(["by", "limit", "timeout"]), "scope"], null),
         "/members" or "/members/" => (Some(OfCluster), Json(Member("name", "learner", "announce"))),
         "/members/*" => (Some(OfCluster), Json(Member())),

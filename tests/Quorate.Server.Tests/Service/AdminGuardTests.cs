@@ -48,6 +48,24 @@ public sealed class AdminGuardTests
         Assert.Empty(api.Member.Changes);
     }
 
+    [Theory]
+    [InlineData("192.0.2.9", "192.0.2.9:41234", null)]
+    [InlineData("::ffff:192.0.2.9", "192.0.2.9:41234", null)]
+    [InlineData("2001:db8::9", "[2001:db8::9]:41234", null)]
+    [InlineData("192.0.2.9", "192.0.2.90:41234", FailureCode.Forbidden)]
+    [InlineData("192.0.2.9", "unix socket /run/peer", FailureCode.Forbidden)]
+    public async Task Connected_member_is_an_admin_even_if_its_url_resolves_to_another_address(
+        string caller, string peerRemoteEnd, object? refusal)
+    {
+        await using var api = await ApiUnderTest.StartAsync();
+        api.Member.PeerRemoteEnds = [peerRemoteEnd];
+
+        var denial = await api.Services.Authorizer.AuthorizeAsync(
+            new Caller(new Credentials(IPAddress.Parse(caller))), Access.Admin, CancellationToken.None);
+
+        Assert.Equal(refusal, denial?.Code);
+    }
+
     [Fact]
     public async Task Unresolvable_peer_url_grants_no_caller_admin_access()
     {

@@ -14,7 +14,7 @@ internal static class MemberCommand
         {
             List(context),
             MemberAddCommand.Create(context),
-            Remove(context),
+            MemberRemoveCommand.Create(context),
             Update(context),
             Promote(context),
             MemberReplaceCommand.Create(context),
@@ -65,14 +65,6 @@ internal static class MemberCommand
         var (header, _) = await call.AskAsync(
             client => client.Cluster.GetMembersAsync(isStaleAllowed: false, cancellationToken), cancellationToken);
         return await call.Client.Admin.GetMembersAsync(header.Endpoint, cancellationToken);
-    }
-
-    private static Command Remove(CliContext context)
-    {
-        var (named, force, options) = (Named(), Force(), new ClientOptions(context));
-        var command = new Command("remove", "Remove a member permanently.") { named, force };
-        return Changing(command, options, context, "removed from", (parsed, admin, cancellationToken) =>
-            admin.RemoveMemberAsync(parsed.GetRequiredValue(named), parsed.GetValue(force), cancellationToken));
     }
 
     private static Command Update(CliContext context)

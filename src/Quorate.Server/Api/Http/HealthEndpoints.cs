@@ -11,7 +11,7 @@ internal sealed class HealthEndpoints(HealthCalls health, Responder responder, S
     [
         ("data_corruption", HealthCheck.DataCorruption),
         ("serializable_read", HealthCheck.SerializableRead),
-        ("linearizable_read", HealthCheck.LinearizableRead),
+        ("linearizable_read", HealthCheck.Traffic),
         ("non_learner", HealthCheck.NonLearner),
     ];
 

@@ -72,6 +72,7 @@ internal sealed class HttpApi
             new MetricsEndpoint(services, _metrics, () => Routes!.All, tools.Security?.Tls),
             requests,
             new MembersEndpoint(cluster, _responder, settings.TickInterval),
+            new DrainEndpoint(cluster, services.Drain, _responder, redirects),
             new LeaderEndpoint(cluster, _responder, redirects, settings.TickInterval),
             new JoinEndpoint(cluster, requests, _responder),
             new PlainKvEndpoint(_responder, writes, reads, time, usualTimeout),

@@ -1,22 +1,19 @@
 using Microsoft.AspNetCore.Http;
+using Quorate.Node;
 using Quorate.Server.Services;
 
 namespace Quorate.Server.Api.Http;
 
-/// <summary>Redirects clients to the leader.</summary>
+/// <summary>Redirects clients to the leader or to another member.</summary>
 internal sealed class Redirects(ClusterCalls cluster, Responder responder)
 {
     /// <summary>Redirects to the leader, or sends an error if there is none.</summary>
-    public Task ToLeaderAsync(HttpContext http)
-    {
-        if (!cluster.FindLeaderUrl(http.Request.Scheme, http.Request.PathBase).TryGet(out var url, out var rejected))
-        {
-            return responder.SendErrorAsync(http, rejected);
-        }
+    public Task ToLeaderAsync(HttpContext http) =>
+        RedirectAsync(http, cluster.FindLeaderUrl(http.Request.Scheme, http.Request.PathBase));
 
-        responder.StampMember(http.Response, cluster.Raft);
-        return responder.RedirectAsync(http.Response, url + RawTarget.PathAndQuery(http));
-    }
+    /// <summary>Redirects to a member, or sends an error if its client URL is unknown.</summary>
+    public Task ToMemberAsync(HttpContext http, MemberInfo member) =>
+        RedirectAsync(http, cluster.FindUrl(member, http.Request.Scheme, http.Request.PathBase));
 
     /// <summary>
     /// Sends an error response. For a <c>NoSpace</c> error, a follower redirects the client to the leader instead.
@@ -39,5 +36,16 @@ internal sealed class Redirects(ClusterCalls cluster, Responder responder)
 
         await ToLeaderAsync(http);
         return true;
+    }
+
+    private Task RedirectAsync(HttpContext http, Outcome<string> target)
+    {
+        if (!target.TryGet(out var url, out var rejected))
+        {
+            return responder.SendErrorAsync(http, rejected);
+        }
+
+        responder.StampMember(http.Response, cluster.Raft);
+        return responder.RedirectAsync(http.Response, url + RawTarget.PathAndQuery(http));
     }
 }

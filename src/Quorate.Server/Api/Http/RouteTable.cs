@@ -60,6 +60,8 @@ internal sealed class RouteTable
             [to.Timed("POST", Op.MemberChange, to.Members.PromoteAsync)]),
         ("members", "/members/*/replace", NamedMember, to =>
             [to.Timed("POST", Op.MemberChange, to.Members.ReplaceAsync)]),
+        ("members", "/members/*/drain", NamedMember, to =>
+            [new("POST", Op.NodeControl, to.Cluster.Timed(to.Drain.PostAsync, [DrainEndpoint.Duration]))]),
         ("leader", "/leader", null, to => [to.Timed("GET", Op.MemberList, to.Leader.GetAsync),
             to.Timed("POST", Op.MoveLeader, to.Leader.TransferAsync)]),
         ("stepdown", "/leader/step-down", null, to => [to.Timed("POST", Op.MoveLeader, to.Leader.StepDownAsync)]),
@@ -164,6 +166,7 @@ internal sealed record Endpoints(
     MetricsEndpoint Metrics,
     ClusterRequests Cluster,
     MembersEndpoint Members,
+    DrainEndpoint Drain,
     LeaderEndpoint Leader,
     JoinEndpoint Join,
     PlainKvEndpoint PlainKv,

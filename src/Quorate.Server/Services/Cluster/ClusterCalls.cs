@@ -112,6 +112,12 @@ internal sealed class ClusterCalls(
                 FailureCode.NotLeader, $"the leader is {leader.Name}, but its client URL is not known to this member");
     }
 
+    /// <summary>Finds a member's client URL, as <see cref="FindLeaderUrl"/> does.</summary>
+    public Outcome<string> FindUrl(MemberInfo info, string scheme, string pathBase) =>
+        LeaderInfo.ChooseUrl(member.Status.ClientUrlsOf(info.Id), scheme, pathBase) is { } url
+            ? url.TrimEnd('/')
+            : new Failure(FailureCode.NotFound, $"the client URL of {info} is not known to this member");
+
     /// <summary>
     /// Finds a member by name or hexadecimal id. Names take precedence, since they may look like ids.
     /// </summary>

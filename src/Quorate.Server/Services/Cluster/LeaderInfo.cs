@@ -18,9 +18,13 @@ internal sealed record LeaderInfo(string Name, string PeerAddress, IReadOnlyList
             status.ClientUrlsOf(status.Raft.Leader));
 
     /// <summary>The client URL that best matches a request; null if no usable one was published.</summary>
+    public string? ClientUrl(string scheme, string pathBase = "") => ChooseUrl(ClientUrls, scheme, pathBase);
+
+    /// <summary>Of a member's client URLs, the one that best matches a request; null if none is usable.</summary>
+    /// <param name="clientUrls">The URLs that the member has published.</param>
     /// <param name="scheme">The scheme of the request.</param>
     /// <param name="pathBase">The prefix under which a host maps the API. A URL with the same one is preferred.</param>
-    public string? ClientUrl(string scheme, string pathBase = "") => ClientUrls
+    public static string? ChooseUrl(IEnumerable<string> clientUrls, string scheme, string pathBase) => clientUrls
         .Select(NodeUrl.ToRequestUrl).OfType<string>()
         .MinBy(url => (
             !url.TrimEnd('/').EndsWith(pathBase, StringComparison.OrdinalIgnoreCase),

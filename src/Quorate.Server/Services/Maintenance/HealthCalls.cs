@@ -5,7 +5,8 @@ using Quorate.Raft;
 namespace Quorate.Server.Services;
 
 /// <summary>Health checks for load balancers and supervisors.</summary>
-internal sealed class HealthCalls(IHostedMember member, Outages outages, Supervisor supervisor, TimeSpan timeout)
+internal sealed class HealthCalls(
+    IHostedMember member, Outages outages, RestartGate restart, Drain drain, Supervisor supervisor, TimeSpan timeout)
 {
     private static readonly Term BootstrapTerm = new(1);
 
@@ -77,6 +78,8 @@ internal sealed class HealthCalls(IHostedMember member, Outages outages, Supervi
             case HealthCheck.LinearizableRead:
                 var readIndex = await member.ReadIndexAsync(timeout);
                 return Failures.Of(readIndex) is { } rejected ? outages.Explain(rejected).Message : null;
+            case HealthCheck.Traffic:
+                return drain.Describe() ?? await FindFailureAsync(HealthCheck.LinearizableRead) ?? restart.FindWait();
             case HealthCheck.NonLearner:
                 return member.Status.Raft.Config.IsLearner(member.Status.Raft.Self) ? "this member is a learner" : null;
             default:
@@ -116,6 +119,11 @@ internal enum HealthCheck
 
     /// <summary>A linearizable read, which needs a quorum, succeeds, and this member is not stalled.</summary>
     LinearizableRead,
+
+    /// <summary>
+    /// As <see cref="LinearizableRead"/>, and the member is neither draining nor behind its <see cref="RestartGate"/>.
+    /// </summary>
+    Traffic,
 
     /// <summary>The member is a voter.</summary>
     NonLearner,

@@ -1,0 +1,87 @@
+using System.CommandLine;
+using System.CommandLine.Parsing;
+using Quorate.Cli.Errors;
+using Quorate.Cli.Parsing;
+using Quorate.Cli.Platform;
+using Quorate.Cli.Terminal;
+using Quorate.Cli.Text;
+using Quorate.Client;
+using Shared;
+
+namespace Quorate.Cli.Ctl.Cluster;
+
+/// <summary><c>quorate member remove</c>: removes a member, and on request drains it first.</summary>
+internal static class MemberRemoveCommand
+{
+    private static readonly TimeSpan DrainMax = TimeSpan.FromMinutes(30);
+
+    // The member must not become ready again while its removal is in progress.
+    private static readonly TimeSpan RemovalTime = TimeSpan.FromSeconds(30);
+
+    public static Command Create(CliContext context)
+    {
+        var (named, force, options) = (MemberCommand.Named(), MemberCommand.Force(), new ClientOptions(context));
+        var drain = new Option<TimeSpan>("--drain")
+        {
+            Description = "First fail the member's readiness probe for this long, so that load balancers stop using it.",
+            HelpName = "DURATION",
+            CustomParser = ParseDrain,
+        };
+        var command = new Command("remove", "Remove a member permanently.") { named, force, drain };
+        options.AddTo(command);
+        ClientCommand.SetBody(command, options, context, async (parsed, call, cancellationToken) =>
+        {
+            var target = parsed.GetRequiredValue(named);
+            if (parsed.GetValue(drain) > TimeSpan.Zero)
+            {
+                await DrainAsync(call, target, parsed.GetValue(drain), cancellationToken);
+            }
+
+            var response = await call.ChangeMembersAsync(
+                admin => admin.RemoveMemberAsync(target, parsed.GetValue(force), cancellationToken), cancellationToken);
+            await MemberPrinter.PrintDoneAsync(call, response, "removed from", cancellationToken);
+            return ExitCodes.Ok;
+        });
+        return command;
+    }
+
+    private static TimeSpan ParseDrain(ArgumentResult result)
+    {
+        var text = result.Tokens[^1].Value;
+        if (!Duration.TryParse(text, out var duration) || duration > DrainMax)
+        {
+            result.AddError($"--drain '{text}' is not a duration such as 10s (at most {DurationText.Format(DrainMax)})");
+        }
+
+        return duration;
+    }
+
+    // A member that is down cannot drain, and must still be removable. So a failure is only a warning.
+    private static async Task DrainAsync(
+        ClientCall call, string target, TimeSpan duration, CancellationToken cancellationToken)
+    {
+        if ((await call.ListMembersAsync(cancellationToken)).FindNamed(target) is not { } member)
+        {
+            return;
+        }
+
+        try
+        {
+            // By id, because the member's client URL may lead to a namesake in another cluster.
+            await call.Client.Admin.DrainMemberAsync(member.Id, duration + RemovalTime, cancellationToken);
+        }
+        catch (QuorateException e)
+        {
+            if (!call.Context.ErrorsAreJson)
+            {
+                call.Context.Error.WriteLine(
+                    TerminalText.Escape($"warning: cannot drain {member.DisplayName}: {e.Message}"));
+            }
+
+            return;
+        }
+
+        using var display = ProgressDisplay.Start(call.Context, $"Draining {TerminalText.Escape(member.DisplayName)}");
+        await Task.Delay(duration, cancellationToken);
+    }
+}

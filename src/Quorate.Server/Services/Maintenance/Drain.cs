@@ -1,0 +1,52 @@
+using Microsoft.Extensions.Logging;
+using Quorate.Node;
+
+namespace Quorate.Server.Services;
+
+/// <summary>
+/// Makes this member fail its readiness probe for a limited time while it keeps serving, so that load balancers stop
+/// sending it connections before it is removed. Thread-safe.
+/// </summary>
+internal sealed class Drain(IHostedMember member, Authorizer auth, TimeProvider time, ILogger logger)
+{
+    /// <summary>The longest drain. Every drain ends by itself, so an interrupted removal leaves nothing to undo.</summary>
+    public static readonly TimeSpan DurationMax = TimeSpan.FromHours(1);
+
+    private readonly Lock _gate = new();
+    private Deadline? _end;
+
+    /// <summary>Returns the readiness probe's message during a drain, and otherwise null.</summary>
+    public string? Describe()
+    {
+        lock (_gate)
+        {
+            return _end is { IsOver: false } end
+                ? $"this member is draining for another {Math.Ceiling(end.Left.TotalSeconds)} s"
+                : null;
+        }
+    }
+
+    /// <summary>Begins a drain, in place of any earlier one. Returns null, or the error.</summary>
+    public async ValueTask<Failure?> BeginAsync(TimeSpan duration, CallOptions options)
+    {
+        if (await auth.AuthorizeAsync(options.Caller, Access.Admin, options.CallerGone) is { } denial)
+        {
+            return denial;
+        }
+
+        var raft = member.Raft;
+        if (raft.Config.Voters is [var only] && only == raft.Self)
+        {
+            return Failures.Of(ChangeOutcome.NotDone(
+                ChangeRefusal.LastVoter, "the last voter cannot drain, because no other member would be ready"));
+        }
+
+        lock (_gate)
+        {
+            _end = Deadline.After(time, duration);
+        }
+
+        logger.Draining(duration.TotalSeconds, $"{options.Caller}");
+        return null;
+    }
+}
