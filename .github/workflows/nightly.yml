@@ -1,4 +1,4 @@
-# Runs the stages in .ci/nightly, each on its own machine.
+# Runs the stages in .ci/nightly, each on its own machine. The stage kubernetes needs cgroup v1, which these lack.
 name: nightly
 
 on:

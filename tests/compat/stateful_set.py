@@ -76,9 +76,6 @@ class StatefulSet:
                 del self.config_maps[name]
             case ["delete", "pvc", claim, "--wait=false"]:
                 self.deleted_claims.add(claim)
-            case ["delete", "pvc", *claims]:
-                assert not any(f"data-{name}" in claims for name in self.pods), "kubectl would wait forever"
-                self.deleted_claims.update(claims)
             case ["delete", "pod", name]:
                 self.recreate(name)
             case ["delete", "pods", "-l", self.selector]:

@@ -1,9 +1,9 @@
-"""Runs the commands of docs/operations/kubernetes.md on the containers of the Helm chart."""
+"""Runs the commands of docs/operations/kubernetes.md on simulated pods, to test bootstrap, S3 and lost volumes.
 
-import itertools
+tests/kubernetes runs rolling updates, evictions and scaling on a real Kubernetes.
+"""
+
 import json
-import threading
-from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 from chart import BEFORE_CHART, MANIFEST, by_kind
@@ -26,7 +26,7 @@ class ConfigMaps(dict):
 
 
 class Kube(StatefulSet):
-    """Adds the chart's own ConfigMap, and `kubectl wait`."""
+    """Adds the chart's own ConfigMap."""
 
     def __init__(self, network):
         super().__init__(network)
@@ -37,13 +37,6 @@ class Kube(StatefulSet):
         if config_map := by_kind(manifests).get("ConfigMap"):
             self.config_maps[config_map["metadata"]["name"]] = config_map["data"]
         super().apply(manifests, replicas)
-
-    def kubectl(self, arguments):
-        if arguments[:2] != ["wait", "--for=condition=Ready=false"]:
-            return super().kubectl(arguments)
-        pods = [self.pods[name.removeprefix("pod/")] for name in arguments[2:]]
-        until("loss of readiness", lambda: not any(pod.passes("readiness") for pod in pods))
-        return "true"
 
 
 @pytest.fixture
@@ -116,32 +109,6 @@ def test_the_probes_follow_the_quorum(kube):
 
     kube.recreate("quorate-0", "quorate-1")
     assert_cluster(kube, 3, "green")
-
-
-def test_scaling_a_lost_volume_and_a_rolling_update_keep_every_acknowledged_write(kube):
-    install(kube, tls=SECURE["tls"] | {"clientCertAuth": True})
-    done, keys = threading.Event(), (f"load{number}" for number in itertools.count())
-
-    def write():
-        while not done.wait(0.3):
-            for pod, key in zip(list(kube.pods.values()), keys):
-                if pod.http("/key", "--max-time", "1", "-d", json.dumps({key: ""})) is not None:
-                    yield key
-
-    with ThreadPoolExecutor() as threads:
-        acknowledged = threads.submit(set, write())
-        try:
-            for heading, size in [
-                ("Scaling up", 5), ("Replacing a lost volume", 5), ("Scaling down", 3), ("Rolling updates", 3),
-            ]:
-                follow(kube, heading)
-                assert_cluster(kube, size, "green")
-        finally:
-            done.set()
-
-    assert acknowledged.result()
-    for pod in kube.pods.values():
-        assert acknowledged.result() <= set(pod.quorate("get", "--prefix", "load", "--keys-only").split())
 
 
 def test_a_backup_in_s3_is_restored_only_once_although_the_values_stay_set(kube):
