@@ -18,6 +18,10 @@ internal sealed class ValueLinker(CheckpointStore store, Wal wal, LogStore log, 
     // The end of a WAL file stays unused for up to two entries, so fewer values than this rarely fill most of it.
     private const int ValuesPerFileMin = 6;
 
+    // Leaving values in a WAL file keeps the whole file on disk, so they must fill most of it. Values of up to a sixth
+    // of a file can always fill five sevenths, and at two thirds the segment would be rewritten.
+    private const int LinkedPercentMin = 70;
+
     private long _walBytesAtCheckpoint;
 
     // A hard link cannot lead to another disk.
@@ -99,9 +103,7 @@ internal sealed class ValueLinker(CheckpointStore store, Wal wal, LogStore log, 
 
     private static long LargeBytesOf(StateMachine machine) => machine.Table.Segments?.Logged.Bytes ?? 0;
 
-    // Leaving values in a WAL file keeps the whole file on disk, so it is worthwhile only if they fill at least three
-    // quarters of the file.
-    private static bool IsMostOf(long part, long whole) => part * 4 >= whole * 3;
+    private static bool IsMostOf(long part, long whole) => part * 100 >= whole * LinkedPercentMin;
 
     // With little memory, a checkpoint never has the values of a whole WAL file of the usual size. Other loads keep
     // that size, because their files are recycled, and small ones would only cost more fsyncs.

@@ -73,6 +73,9 @@ internal sealed class SegmentMaker : IDisposable
     /// <summary>The size of linkable segments; null for the usual size. Background thread only.</summary>
     public int? LinkableBytes { get; set; }
 
+    /// <summary>Whether a request for linkable segments is likely to be met. Background thread only.</summary>
+    public bool CanMakeLinkable => GrowthBytesMax is null && !_isAllocationFailing && !NoSpace;
+
     /// <summary>The id of the next segment to prepare. Background thread only.</summary>
     public ulong NextId => _nextId;
 

@@ -33,6 +33,7 @@ public sealed class Wal : IDisposable
     private bool _isFallbackReported;
     private long _writtenBytes;
     private ulong _writtenFrame;
+    private ulong _firstLinkable;
 
     private Wal(RecoveredLog log, SegmentMaker maker, FactList facts, LogSegments segments, LogIdentity identity)
     {
@@ -93,11 +94,16 @@ public sealed class Wal : IDisposable
     /// </summary>
     internal Action? BeforeFirstFrame { get => _beforeFirstFrame; set => _beforeFirstFrame = value; }
 
-    // Whether to move to the next WAL segment early because the current one must be erased (see BeginErasing). The
-    // current one must hold at least one frame first. This also applies to segments that were only preallocated when
-    // erasing began, because they may be recycled files that still hold old data.
+    // Whether to move to the next WAL segment before the current one is full. It must hold at least one frame first.
     private bool LeavesSegmentEarly =>
-        _segment.Id < _segments.FirstClean && _position > _segment.FirstFrame && _maker.HasPrepared;
+        (MustEraseSegment || DelaysLinking) && _position > _segment.FirstFrame && _maker.HasPrepared;
+
+    // See BeginErasing. This also applies to segments that were only preallocated when erasing began, because they may
+    // be recycled files that still hold old data.
+    private bool MustEraseSegment => _segment.Id < _segments.FirstClean;
+
+    // Whether the segment was created before RequestLinkable, so that the large values in it would be written twice.
+    private bool DelaysLinking => !_segment.IsLinkable && _segment.Id < Volatile.Read(ref _firstLinkable);
 
     /// <summary>
     /// The most bytes of records that the next frame should have. A frame that does not fit ends its segment, and a
@@ -312,13 +318,17 @@ public sealed class Wal : IDisposable
         }
     }
 
-    /// <summary>Requests that the next few segments be linkable, and have this size. Background thread only.</summary>
+    /// <summary>
+    /// Requests that the next few segments be linkable, and have this size. The log leaves the existing ones early, and
+    /// they are recycled as usual. Background thread only.
+    /// </summary>
     internal void RequestLinkable(int segmentBytes)
     {
         lock (_segments.Gate)
         {
             _maker.LinkableBytes = segmentBytes;
-            _maker.LinkWantedAt = _segments.Newest;
+            _maker.LinkWantedAt = _maker.NextId - 1;
+            Volatile.Write(ref _firstLinkable, _maker.CanMakeLinkable ? _maker.NextId : 0);
         }
     }
 

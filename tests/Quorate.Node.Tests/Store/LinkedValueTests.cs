@@ -44,6 +44,21 @@ public sealed class LinkedValueTests : IDisposable
         AssertAllReadable();
     }
 
+    [Fact]
+    public void Values_that_fill_just_over_70_percent_of_a_WAL_file_stay_in_it()
+    {
+        // A file holds nine, and the checkpoint that begins at the first one copies that.
+        const int Count = 90, Bytes = 23_500;
+        var before = SizeOf("*.seg");
+
+        for (var put = 0; put < Count; put++)
+        {
+            Run(_cluster, PutOf(_keys + put, Bytes));
+        }
+
+        Assert.InRange(SizeOf("*.seg") - before, 0, Count * Bytes / 3);
+    }
+
     [Theory]
     [InlineData(false)]
     [InlineData(true)]

@@ -27,12 +27,15 @@ public sealed class WalHarness
             WholePages = wholePages,
         };
         Disk = disk ?? new CrashingFileSystem();
-        Wal = Wal.Open(_options, Disk, Directory, Identity);
+        Wal = Wal.Open(_options, new AllocatingDisk(this), Directory, Identity);
         Group = Wal.OpenGroup(GroupId.First);
         Model = LogModel.Of(Group.Recovered, Group.Store);
     }
 
     public CrashingFileSystem Disk { get; }
+
+    /// <summary>Whether the disk rejects the allocation of a linkable segment.</summary>
+    public bool FailsToAllocate { get; set; }
 
     public Wal Wal { get; private set; }
 
@@ -133,7 +136,7 @@ public sealed class WalHarness
     {
         Wal.Dispose();
         Batch.Clear();
-        Wal = Wal.Open(_options, Disk, Directory, Identity);
+        Wal = Wal.Open(_options, new AllocatingDisk(this), Directory, Identity);
         Group = Wal.OpenGroup(GroupId.First);
         HardState = Group.Recovered.HardState;
         return Group.Recovered;
@@ -149,5 +152,36 @@ public sealed class WalHarness
         Model = Model.TrimmedTo(recovered.Before);
         LogModel.Of(recovered, Group.Store).MustEqual(Model);
         return recovered;
+    }
+
+    private sealed class AllocatingDisk(WalHarness log) : IFileSystem, ILinkingFileSystem
+    {
+        public void CreateDirectory(string path) => log.Disk.CreateDirectory(path);
+
+        public bool FileExists(string path) => log.Disk.FileExists(path);
+
+        public IReadOnlyList<string> List(string directory) => log.Disk.List(directory);
+
+        public IFile Create(string path) => log.Disk.Create(path);
+
+        public IFile Open(string path, bool writable) => log.Disk.Open(path, writable);
+
+        public void Rename(string from, string to) => log.Disk.Rename(from, to);
+
+        public void Delete(string path) => log.Disk.Delete(path);
+
+        public void DeleteDirectory(string path) => log.Disk.DeleteDirectory(path);
+
+        public void SyncDirectory(string path) => log.Disk.SyncDirectory(path);
+
+        public IDisposable? TryLock(string path) => log.Disk.TryLock(path);
+
+        public void Link(string existing, string link) => throw new NotSupportedException();
+
+        public void Allocate(string path, long bytes)
+        {
+            using var file = log.FailsToAllocate ? throw new StorageException(path, "no", inner: null) : Create(path);
+            file.Write(0, new byte[bytes]);
+        }
     }
 }
