@@ -58,7 +58,7 @@ public sealed partial record QuorateClientOptions
 
     /// <summary>
     /// Gets how long to wait for a TCP connection, and then for its TLS handshake, before trying the next endpoint. It
-    /// does not include the DNS lookup.
+    /// does not include the DNS lookup. An endpoint that has recently completed a slower handshake gets more time.
     /// </summary>
     /// <value>The default is 2 seconds.</value>
     public TimeSpan ConnectTimeout { get => _connectTimeout; init => _connectTimeout = value; }
@@ -105,8 +105,9 @@ public sealed partial record QuorateClientOptions
 
     /// <summary>
     /// Gets or sets how long a member may send nothing, not even a response to a status request, while calls wait for
-    /// it. After that, the client fails over as soon as another endpoint serves linearizable reads. Calls in progress
-    /// are then retried there, if that is safe. <see cref="Timeout.InfiniteTimeSpan"/> disables this.
+    /// it. After that, the client fails over as soon as another endpoint, or a new connection to the same address,
+    /// serves linearizable reads. Calls in progress are then retried there, if that is safe.
+    /// <see cref="Timeout.InfiniteTimeSpan"/> disables this.
     /// </summary>
     /// <value>The default is 1.5 seconds.</value>
     public TimeSpan StallTimeout { get; set; } = TimeSpan.FromSeconds(1.5);

@@ -88,9 +88,36 @@ internal sealed class HttpCalls(Caller caller, QuorateClientOptions options)
                 var allowed = Math.Min(to.AllowForDistance(share).Ticks, left.Ticks / 2);
                 deadline.CancelAfter(TimeSpan.FromTicks(Math.Max(0, allowed - share.Ticks)));
             }
+            else if (endpoint is null && what.IsRead && caller.Endpoints.Count == 1)
+            {
+                following = HedgeAsync(following, to, what, left / 2, deadline, cancellationToken);
+            }
 
             return read(await following.ConfigureAwait(false));
         }
+    }
+
+    // The only endpoint may lead to several members, so a read without a response is sent again on a new connection.
+    // The first request continues, because its member may only be slow.
+    private async Task<AdminResponse> HedgeAsync(
+        Task<AdminResponse> first, Endpoint to, AdminRequest request, TimeSpan delay, CancellationTokenSource deadline,
+        CancellationToken cancellationToken)
+    {
+        await ((Task)first).WaitAsync(delay > TimeSpan.Zero ? delay : TimeSpan.Zero, cancellationToken)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (first.IsCompleted || deadline.IsCancellationRequested)
+        {
+            return await first.ConfigureAwait(false);
+        }
+
+        to.OnHttpFailed(HttpFault.TimedOut(to.Name));
+        var second = FollowAsync(to, request, deadline.Token, cancellationToken);
+        await Task.WhenAny(first, second).ConfigureAwait(false);
+        var winner = second.IsCompletedSuccessfully ? second : first;
+        await ((Task)winner).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await deadline.CancelAsync().ConfigureAwait(false);
+        await ((Task)Task.WhenAll(first, second)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return await winner.ConfigureAwait(false);
     }
 
     private async Task<AdminResponse> FollowAsync(

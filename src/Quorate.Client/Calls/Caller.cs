@@ -227,6 +227,7 @@ internal sealed class Caller(EndpointPool endpoints, LeaderFinder leader, Quorat
 
         leader.OnResponse(header.RaftTerm);
         HeardRevision = header.Revision;
+        endpoint.LastMemberId = header.MemberId;
         return new AnswerHeader(
             endpoint.Name, header.ClusterId, header.MemberId, header.Revision, header.RaftTerm);
     }

@@ -41,7 +41,7 @@ internal static class Connections
         handler.KeepAlivePingPolicy = HttpKeepAlivePingPolicy.WithActiveRequests;
         return GrpcChannel.ForAddress(address.Url, new GrpcChannelOptions
         {
-            HttpHandler = new DirectHandler(handler, address, traffic),
+            HttpHandler = new DirectHandler(handler, address, traffic, route.Sockets),
             DisposeHttpClient = true,
             MaxReceiveMessageSize = null,
         });
@@ -59,7 +59,7 @@ internal static class Connections
 
         // Never reuse connections: if a reused one breaks, the handler silently resends the request, even a write.
         handler.PooledConnectionIdleTimeout = TimeSpan.Zero;
-        return new HttpClient(new DirectHandler(handler, address, traffic))
+        return new HttpClient(new DirectHandler(handler, address, traffic, route.Sockets))
         {
             BaseAddress = address.Url,
             Timeout = Timeout.InfiniteTimeSpan,
@@ -120,25 +120,13 @@ internal static class Connections
                 return stream;
             }
 
-            return await SecureAsync(handshake, stream, cancellationToken).ConfigureAwait(false);
-        }
-
-        async Task<Stream> SecureAsync(TlsHandshake handshake, Stream stream, CancellationToken cancellationToken)
-        {
-            var startedAt = Stopwatch.GetTimestamp();
-            using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-            limit.CancelAfter(options.ConnectTimeout);
-            try
-            {
-                var secure = await handshake.RunAsync(stream, protocol, limit.Token).ConfigureAwait(false);
-                traffic.OnHandshake(startedAt);
-                traffic.OnRead();
-                return secure;
-            }
-            catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
-            {
-                throw new DialException("the TLS handshake timed out");
-            }
+            startedAt = Stopwatch.GetTimestamp();
+            var secure = await traffic.HandshakeLimit.RunAsync(
+                async limit => await handshake.RunAsync(stream, protocol, limit).ConfigureAwait(false),
+                options.ConnectTimeout, cancellationToken).ConfigureAwait(false);
+            traffic.OnHandshake(startedAt);
+            route.Sockets.OnRead();
+            return secure;
         }
     }
 }

@@ -17,11 +17,11 @@ internal sealed class DirectHandler : HttpMessageHandler
     private long _responded;
     private long _closed;
 
-    public DirectHandler(SocketsHttpHandler connections, EndpointAddress address, Traffic traffic)
+    public DirectHandler(SocketsHttpHandler connections, EndpointAddress address, Traffic traffic, OpenSockets sockets)
     {
         connections.PlaintextStreamFilter = (context, _) => new(new FirstResponseStream(
-            traffic.Add(context.PlaintextStream), isHttp2: context.NegotiatedHttpVersion.Major == 2, address, traffic,
-            () => Interlocked.Increment(ref _responded), () => Interlocked.Increment(ref _closed)));
+            sockets.Add(context.PlaintextStream), isHttp2: context.NegotiatedHttpVersion.Major == 2, address, traffic,
+            sockets, () => Interlocked.Increment(ref _responded), () => Interlocked.Increment(ref _closed)));
         _invoker = new(connections);
     }
 

@@ -15,7 +15,6 @@ internal sealed class Endpoint : IDisposable
 {
     private readonly ReconnectingChannel? _connection;
     private readonly ReconnectingChannel? _renewalConnection;
-    private readonly Traffic? _renewalTraffic;
     private readonly Route? _httpRoute;
 
     /// <summary>An in-process endpoint.</summary>
@@ -54,8 +53,7 @@ internal sealed class Endpoint : IDisposable
         Http = Connections.ForHttp(address, options, traffic, _httpRoute);
         WithholdsCredentials = session is null && options.Credentials is not null;
         Diagnosis = new TlsDiagnosis(address, options, traffic);
-        _renewalTraffic = new Traffic();
-        _renewalConnection = target.Connect(_renewalTraffic);
+        _renewalConnection = target.Connect(traffic);
         Renewals = new(Wrap(_renewalConnection));
     }
 
@@ -68,16 +66,23 @@ internal sealed class Endpoint : IDisposable
     /// <summary>The parsed address; null for an in-process client.</summary>
     public EndpointAddress? Address { get; }
 
-    /// <summary>The open connections to the endpoint; null for an in-process client.</summary>
+    /// <summary>The measurements of the endpoint's connections; null for an in-process client.</summary>
     public Traffic? Traffic { get; }
 
     /// <summary>Finds out whether TLS is why an attempt failed; null for an in-process client.</summary>
     public TlsDiagnosis? Diagnosis { get; }
 
-    /// <summary>
-    /// Detects that the endpoint has stalled; null if the client has no other endpoint to fail over to.
-    /// </summary>
-    public StallDetector? Detector { get; set; }
+    /// <summary>Detects that the connection for calls and watches has stalled; null if detection is off.</summary>
+    public StallDetector? Detector { get; private set; }
+
+    /// <summary>Detects that the connection for <see cref="Renewals"/> has stalled; null if detection is off.</summary>
+    public StallDetector? RenewalDetector { get; private set; }
+
+    /// <summary>The member that last responded to a call or watch; zero if none has.</summary>
+    public ulong LastMemberId { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
+
+    /// <summary>When data last arrived from the HTTP API; see <see cref="OpenSockets.ReadAt"/>.</summary>
+    public long HttpReadAt => _httpRoute?.Sockets.ReadAt ?? 0;
 
     /// <summary>Whether the client is avoiding this endpoint because it does not respond.</summary>
     public bool IsStalled => Detector is { IsStalled: true };
@@ -132,11 +137,22 @@ internal sealed class Endpoint : IDisposable
     /// <inheritdoc cref="Traffic.AllowForDistance"/>
     public TimeSpan AllowForDistance(TimeSpan limit) => Traffic?.AllowForDistance(limit) ?? limit;
 
-    /// <inheritdoc cref="Traffic.Abort"/>
+    /// <summary>Turns on stall detection, unless the options disable it or the endpoint is in-process.</summary>
+    public void DetectStalls(EndpointPool endpoints, QuorateClientOptions options)
+    {
+        if (_connection is not null && options.StallTimeout != Timeout.InfiniteTimeSpan)
+        {
+            Detector = new(this, _connection, endpoints, options);
+            RenewalDetector = new(this, _renewalConnection!, endpoints, options) { IsForRenewals = true };
+        }
+    }
+
+    /// <inheritdoc cref="OpenSockets.Abort"/>
     public void Abort()
     {
-        Traffic?.Abort();
-        _renewalTraffic?.Abort();
+        _connection?.Abort();
+        _renewalConnection?.Abort();
+        _httpRoute?.Sockets.Abort();
     }
 
     /// <summary>Records a failed HTTP request, so that the next one prefers another address of the host.</summary>
@@ -203,9 +219,11 @@ internal sealed class Endpoint : IDisposable
         _connection?.Dispose();
         _renewalConnection?.Dispose();
         Http?.Dispose();
+        Traffic?.HandshakeLimit.Close();
     }
 
-    private StreamGuard Wrap(CallInvoker calls) => new(Session is null ? calls : calls.Intercept(Session.AddToken));
+    /// <summary>Adds the token and the handling of stream errors to a connection.</summary>
+    public StreamGuard Wrap(CallInvoker calls) => new(Session is null ? calls : calls.Intercept(Session.AddToken));
 
     // What all connections to one endpoint have in common.
     private sealed record Target(string Name, EndpointAddress Address, QuorateClientOptions Options, ILogger Logger)

@@ -36,10 +36,7 @@ internal sealed class EndpointPool : IDisposable
         Array.ForEach(_all, one => one.Diagnosis?.Cluster = Array.ConvertAll(_all, static other => other.Traffic!));
         Supervisor = new Supervisor(Logger.BackgroundTaskFailed, _ => _isClosing);
         Monitor = new ConnectionMonitor(this, options);
-        if (_all.Length > 1 && options.StallTimeout != Timeout.InfiniteTimeSpan)
-        {
-            Array.ForEach(_all, one => one.Detector = new StallDetector(one, this, options, _closed.Token));
-        }
+        Array.ForEach(_all, one => one.DetectStalls(this, options));
     }
 
     /// <summary>The client's logger.</summary>

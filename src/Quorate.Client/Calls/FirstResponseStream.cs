@@ -10,11 +10,13 @@ namespace Quorate.Client.Calls;
 /// <param name="inner">The connection, after any TLS handshake.</param>
 /// <param name="isHttp2">Whether the client speaks HTTP/2 on it.</param>
 /// <param name="address">The address of the remote endpoint.</param>
-/// <param name="traffic">Counts its reads, and can close it.</param>
+/// <param name="traffic">Records its round trip and its loss.</param>
+/// <param name="sockets">Records its reads, and can close it.</param>
 /// <param name="onResponse">Called at the first response.</param>
 /// <param name="onClosed">Called when it is closed, if there was a response.</param>
 internal sealed class FirstResponseStream(
-    Stream inner, bool isHttp2, EndpointAddress address, Traffic traffic, Action onResponse, Action onClosed) : Stream
+    Stream inner, bool isHttp2, EndpointAddress address, Traffic traffic, OpenSockets sockets, Action onResponse,
+    Action onClosed) : Stream
 {
     private const byte TlsAlert = 21;
 
@@ -56,7 +58,7 @@ internal sealed class FirstResponseStream(
         }
 
         // A new read implies that the previous one received data, so record activity on the connection now.
-        traffic.OnRead();
+        sockets.OnRead();
         return inner.ReadAsync(buffer, cancellationToken);
     }
 
@@ -79,7 +81,7 @@ internal sealed class FirstResponseStream(
     {
         if (disposing)
         {
-            traffic.Remove(inner);
+            sockets.Remove(inner);
             inner.Dispose();
 
             // Report the close only once, and only for a connection whose first response was reported.
@@ -118,7 +120,7 @@ internal sealed class FirstResponseStream(
             }
 
             _hasResponse = true;
-            traffic.OnRead();
+            sockets.OnRead();
             onResponse();
 
             // An HTTP/2 server sends SETTINGS before it handles a request, so this wait measures the network.

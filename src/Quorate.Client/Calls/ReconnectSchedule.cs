@@ -9,7 +9,7 @@ internal sealed class ReconnectSchedule(TimeProvider time)
     // The interval is a share of the outage so far, within these bounds. It stays short while leases can still be
     // saved, and grows if the whole cluster is down.
     private const double OutageShare = 0.25;
-    private static readonly TimeSpan IntervalMin = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan DefaultIntervalMin = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan IntervalMax = TimeSpan.FromSeconds(8);
 
     // Each interval is extended by up to this share, so that clients do not reconnect in step.
@@ -26,6 +26,9 @@ internal sealed class ReconnectSchedule(TimeProvider time)
     private TimeSpan _outageStartedAt;
     private TimeSpan _dueAt;
 
+    /// <summary>The shortest time between two new connections.</summary>
+    public TimeSpan IntervalMin { get; init; } = DefaultIntervalMin;
+
     /// <summary>
     /// Whether a failure suggests that another member would do better. Overload does not count, because new connections
     /// would add to it.
@@ -41,8 +44,8 @@ internal sealed class ReconnectSchedule(TimeProvider time)
 
     /// <summary>Records a failure, and returns whether to reconnect now.</summary>
     /// <param name="waited">How long the call had waited for its response.</param>
-    /// <param name="hasLostQuorum">Whether the member has reported that no election can help it.</param>
-    public bool OnFailed(TimeSpan waited, bool hasLostQuorum)
+    /// <param name="isUrgent">Whether it is known that no election can help.</param>
+    public bool OnFailed(TimeSpan waited, bool isUrgent)
     {
         var now = time.GetElapsedTime(_createdAt);
         var sentAt = now - waited;
@@ -50,7 +53,7 @@ internal sealed class ReconnectSchedule(TimeProvider time)
         if (isNewOutage)
         {
             _outageStartedAt = sentAt;
-            _dueAt = hasLostQuorum ? now : sentAt + AddJitter(IntervalMin);
+            _dueAt = isUrgent ? now : sentAt + AddJitter(IntervalMin);
         }
 
         _lastFailureAt = now;

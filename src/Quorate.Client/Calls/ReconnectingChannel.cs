@@ -11,7 +11,8 @@ namespace Quorate.Client.Calls;
 /// </summary>
 /// <remarks>
 /// A replaced connection stays open until its last call or stream has ended, so reconnecting never fails a call or
-/// makes the outcome of a write unknown. This class retries nothing.
+/// makes the outcome of a write unknown. Only the <see cref="StallDetector"/> closes it earlier. This class retries
+/// nothing.
 /// </remarks>
 internal sealed class ReconnectingChannel : CallInvoker, IDisposable
 {
@@ -21,7 +22,9 @@ internal sealed class ReconnectingChannel : CallInvoker, IDisposable
     private readonly Action<QuorateErrorReason> _onReconnecting;
     private readonly ReconnectSchedule _schedule = new(TimeProvider.System);
     private readonly Lock _gate = new();
-    private readonly HashSet<Connection> _draining = [];
+
+    // The replaced connections that still have calls, and the spare ones.
+    private readonly HashSet<Connection> _others = [];
     private Connection _current;
     private bool _isDisposed;
 
@@ -34,6 +37,9 @@ internal sealed class ReconnectingChannel : CallInvoker, IDisposable
         _onReconnecting = onReconnecting;
         _current = Open(route);
     }
+
+    /// <summary>The sockets of the connection that new calls use.</summary>
+    public OpenSockets Sockets => Volatile.Read(ref _current).Route.Sockets;
 
     public override AsyncUnaryCall<TResponse> AsyncUnaryCall<TRequest, TResponse>(
         Method<TRequest, TResponse> method, string? host, CallOptions options, TRequest request)
@@ -76,6 +82,69 @@ internal sealed class ReconnectingChannel : CallInvoker, IDisposable
     public void OnUnresponsive(TimeSpan waited) =>
         OnFailed(Volatile.Read(ref _current), CallFault.DeadlineExceeded(), waited);
 
+    /// <summary>
+    /// Creates a connection that gets no calls, and tries the addresses in use last. The caller must release it.
+    /// </summary>
+    public Connection OpenSpare()
+    {
+        lock (_gate)
+        {
+            ObjectDisposedException.ThrowIf(_isDisposed, this);
+            foreach (var connection in _others.Append(_current))
+            {
+                connection.Route.AvoidCurrent();
+            }
+
+            var spare = Open(_current.Route);
+            _others.Add(spare);
+            return spare;
+        }
+    }
+
+    /// <summary>Sends new calls over a spare connection, which the caller has not released yet.</summary>
+    public void Adopt(Connection spare)
+    {
+        Connection replaced;
+        lock (_gate)
+        {
+            (replaced, _current) = (_current, spare);
+            spare.Users++;
+            _others.Remove(spare);
+            _others.Add(replaced);
+        }
+
+        Release(replaced);
+    }
+
+    /// <summary>Ends one use of a connection, and closes it after the last one.</summary>
+    public void Release(Connection connection)
+    {
+        lock (_gate)
+        {
+            connection.Users--;
+            if (connection.Users > 0)
+            {
+                return;
+            }
+
+            _others.Remove(connection);
+        }
+
+        connection.Channel.Dispose();
+    }
+
+    /// <summary>Closes the sockets of all connections except one, which fails their calls as a reset would.</summary>
+    public void Abort(Connection? except = null)
+    {
+        Connection[] aborted;
+        lock (_gate)
+        {
+            aborted = [.. _others.Append(_current).Where(connection => connection != except)];
+        }
+
+        Array.ForEach(aborted, static connection => connection.Route.Sockets.Abort());
+    }
+
     /// <summary>Closes all connections, which cancels their calls.</summary>
     public void Dispose()
     {
@@ -83,7 +152,7 @@ internal sealed class ReconnectingChannel : CallInvoker, IDisposable
         lock (_gate)
         {
             _isDisposed = true;
-            all = [_current, .. _draining];
+            all = [_current, .. _others];
         }
 
         Array.ForEach(all, static connection => connection.Channel.Dispose());
@@ -114,22 +183,6 @@ internal sealed class ReconnectingChannel : CallInvoker, IDisposable
             Release(connection);
             throw;
         }
-    }
-
-    private void Release(Connection connection)
-    {
-        lock (_gate)
-        {
-            connection.Users--;
-            if (connection.Users > 0)
-            {
-                return;
-            }
-
-            _draining.Remove(connection);
-        }
-
-        connection.Channel.Dispose();
     }
 
     private async Task<T> ObserveAsync<T>(Connection connection, Task<T> response)
@@ -175,14 +228,14 @@ internal sealed class ReconnectingChannel : CallInvoker, IDisposable
             }
 
             _current = Open(connection.Route);
-            _draining.Add(connection);
+            _others.Add(connection);
         }
 
         Release(connection);
         _onReconnecting(fault.Reason);
     }
 
-    private sealed class Connection(GrpcChannel channel, Route route)
+    internal sealed class Connection(GrpcChannel channel, Route route)
     {
         public GrpcChannel Channel => channel;
 

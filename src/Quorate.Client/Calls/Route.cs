@@ -18,6 +18,9 @@ internal sealed class Route
 
     private Route(List<IPAddress> avoided) => _avoided = avoided;
 
+    /// <summary>The sockets that were opened on this route. A fork has its own.</summary>
+    public OpenSockets Sockets { get; } = new();
+
     /// <summary>The addresses to try last. The one that failed most recently is at the end.</summary>
     public IPAddress[] Avoided
     {

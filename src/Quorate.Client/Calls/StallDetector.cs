@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Grpc.Core;
 using Quorate.Protocol;
 
@@ -10,11 +11,11 @@ namespace Quorate.Client.Calls;
 /// <remarks>
 /// A member counts as stalled only if it also ignores a status request; a slow call is not enough. The client fails
 /// over only after another member completes a linearizable read, because until a new leader is elected, that member
-/// would forward writes to the frozen one. The detector only closes the connections; <see cref="RetryPolicy"/> decides
-/// which of the interrupted calls to retry.
+/// would forward writes to the frozen one. That member may be at another endpoint, or on a new connection to the same
+/// address. The detector only closes connections; <see cref="RetryPolicy"/> decides which interrupted calls to retry.
 /// </remarks>
 internal sealed class StallDetector(
-    Endpoint endpoint, EndpointPool endpoints, QuorateClientOptions options, CancellationToken closed)
+    Endpoint endpoint, ReconnectingChannel channel, EndpointPool endpoints, QuorateClientOptions options)
 {
     // Silence is measured in timer ticks, not elapsed time, so that a long pause of the client process counts as one
     // tick and is not mistaken for a stalled member.
@@ -22,10 +23,23 @@ internal sealed class StallDetector(
     private const int TicksBeforeFailover = 6;
     private const string TaskName = "stall detection";
 
-    private readonly Traffic _traffic = endpoint.Traffic!;
+    // A load balancer may send a new connection to the frozen member too. This allows four tries within a 10 s lease.
+    private static readonly TimeSpan SpareIntervalMin = TimeSpan.FromSeconds(1);
+
+    private readonly ReconnectSchedule _spareSchedule = new(TimeProvider.System) { IntervalMin = SpareIntervalMin };
+    private readonly CancellationToken _closed = endpoints.Closed;
     private int _calls;
     private int _stalls;
+    private int _failovers;
     private bool _isWatching;
+
+    /// <summary>
+    /// Whether the channel carries only lease renewals. They can be sent twice, so a failover closes no connection.
+    /// </summary>
+    public bool IsForRenewals { get; init; }
+
+    /// <summary>How often the detector has failed over to another endpoint or connection.</summary>
+    public int Failovers => Volatile.Read(ref _failovers);
 
     /// <summary>
     /// Whether the client has failed over from this endpoint, and the endpoint has not responded since.
@@ -34,7 +48,9 @@ internal sealed class StallDetector(
 
     private TimeSpan Tick => options.StallTimeout / TicksBeforeFailover;
 
-    private bool HasCalls => Volatile.Read(ref _calls) > 0 && !closed.IsCancellationRequested;
+    private bool HasCalls => Volatile.Read(ref _calls) > 0 && !_closed.IsCancellationRequested;
+
+    private long ReadAt => Math.Max(channel.Sockets.ReadAt, IsForRenewals ? 0 : endpoint.HttpReadAt);
 
     public void OnCallStarted()
     {
@@ -53,7 +69,7 @@ internal sealed class StallDetector(
     {
         do
         {
-            await endpoints.Supervisor.RunAsync(TaskName, WatchSilenceAsync, closed).ConfigureAwait(false);
+            await endpoints.Supervisor.RunAsync(TaskName, WatchSilenceAsync, _closed).ConfigureAwait(false);
             Interlocked.Exchange(ref _isWatching, false);
         }
         while (HasCalls && !Interlocked.Exchange(ref _isWatching, true));
@@ -62,13 +78,14 @@ internal sealed class StallDetector(
     // Probes a silent endpoint, and fails over if it stays silent. Returns early if data arrives or no call is waiting.
     private async Task WatchSilenceAsync()
     {
-        var reads = _traffic.Reads;
+        var startedAt = Stopwatch.GetTimestamp();
+        using var spares = new SpareConnections(endpoint, channel, options.CallTimeout, Tick);
         var others = endpoints.All.Where(other => other != endpoint).ToArray();
         var probes = new Task<bool>?[others.Length];
         for (var ticks = 1; ; ticks++)
         {
-            await Task.Delay(Tick, closed).ConfigureAwait(false);
-            if (!HasCalls || _traffic.Reads != reads)
+            await Task.Delay(Tick, _closed).ConfigureAwait(false);
+            if (!HasCalls || ReadAt > startedAt)
             {
                 return;
             }
@@ -101,6 +118,19 @@ internal sealed class StallDetector(
                     probes[i] = IsServingAsync(others[i]);
                 }
             }
+
+            if (spares.Found is { } spare)
+            {
+                FailOver(spare);
+                return;
+            }
+
+            // A connection that is still being opened has its own time limit, after which the next one is tried.
+            var isEstablished = !channel.Sockets.IsEmpty;
+            if (isEstablished && _spareSchedule.OnFailed(TimeSpan.Zero, isUrgent: true))
+            {
+                _ = endpoints.Supervisor.ObserveAsync(TaskName, spares.AddAsync());
+            }
         }
     }
 
@@ -108,16 +138,40 @@ internal sealed class StallDetector(
     {
         _ = AvoidUntilRecoveredAsync();
         endpoints.Replace(endpoint, to);
-        endpoint.Abort();
+        if (!IsForRenewals)
+        {
+            endpoint.Abort();
+        }
+
+        Interlocked.Increment(ref _failovers);
         endpoints.Logger.EndpointStalled(endpoint.Name, to.Name);
     }
+
+    // If both connections may lead to the same member, it is only busy with the old one, whose calls then continue.
+    private void FailOver(SpareConnections.Serving spare)
+    {
+        var hasNeverResponded = channel.Sockets.ReadAt == 0;
+        var isAnotherMember = hasNeverResponded || AreDifferent(endpoint.LastMemberId, spare.MemberId);
+        channel.Adopt(spare.Connection);
+        if (isAnotherMember && !IsForRenewals)
+        {
+            _ = AvoidUntilRecoveredAsync();
+            channel.Abort(except: spare.Connection);
+        }
+
+        Interlocked.Increment(ref _failovers);
+        endpoints.Logger.ConnectionStalled(endpoint.Name);
+    }
+
+    private static bool AreDifferent(ulong memberId, ulong otherId) =>
+        memberId != 0 && otherId != 0 && memberId != otherId;
 
     // Marks the endpoint as stalled, and sends it a status request. Clears the mark when that request succeeds, fails
     // or times out.
     private async Task AvoidUntilRecoveredAsync()
     {
         Interlocked.Increment(ref _stalls);
-        await Task.Delay(Tick, closed).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await Task.Delay(Tick, _closed).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await endpoints.Supervisor.ObserveAsync(TaskName, RequestStatusAsync()).ConfigureAwait(false);
         Interlocked.Decrement(ref _stalls);
     }
@@ -126,8 +180,9 @@ internal sealed class StallDetector(
     {
         try
         {
-            var limits = new CallOptions(deadline: DateTime.UtcNow + options.CallTimeout, cancellationToken: closed);
-            await endpoint.Maintenance.StatusAsync(new StatusRequest(), limits).ResponseAsync.ConfigureAwait(false);
+            var limits = new CallOptions(deadline: DateTime.UtcNow + options.CallTimeout, cancellationToken: _closed);
+            var maintenance = new Maintenance.MaintenanceClient(endpoint.Wrap(channel));
+            await maintenance.StatusAsync(new StatusRequest(), limits).ResponseAsync.ConfigureAwait(false);
         }
         catch (Exception error) when (error is RpcException or ObjectDisposedException)
         {
@@ -143,7 +198,7 @@ internal sealed class StallDetector(
         {
             var deadline = DateTime.UtcNow + other.AllowForDistance(options.ConnectTimeout);
             await other.Cluster.MemberListAsync(
-                new MemberListRequest { Linearizable = true }, new CallOptions(Caller.LeaderNeeded, deadline, closed))
+                new MemberListRequest { Linearizable = true }, new CallOptions(Caller.LeaderNeeded, deadline, _closed))
                 .ResponseAsync.ConfigureAwait(false);
             return true;
         }

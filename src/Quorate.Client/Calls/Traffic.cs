@@ -1,9 +1,9 @@
-using System.Collections.Concurrent;
 using System.Diagnostics;
+using Quorate.Client.Calls.Tls;
 
 namespace Quorate.Client.Calls;
 
-/// <summary>The open connections to one endpoint, whether data arrives on them, and their round trip.</summary>
+/// <summary>What the connections to one endpoint have measured: the round trip, slow handshakes and losses.</summary>
 internal sealed class Traffic
 {
     // TCP, TLS, a login, the call itself, and the member's own exchanges with the leader and a quorum.
@@ -12,15 +12,10 @@ internal sealed class Traffic
     // A longer measurement indicates a stalled member rather than a distant one.
     private const long RoundTripTicksMax = 500 * TimeSpan.TicksPerMillisecond;
 
-    private readonly ConcurrentDictionary<Stream, bool> _open = new();
-    private long _reads;
     private long _lostAt;
     private long _roundTripTicks;
 
-    /// <summary>A counter that changes whenever data arrives on any of the connections.</summary>
-    public long Reads => Volatile.Read(ref _reads);
-
-    public void OnRead() => Interlocked.Increment(ref _reads);
+    public HandshakeLimit HandshakeLimit { get; } = new(TimeProvider.System);
 
     /// <summary>
     /// Records a step of opening a connection. The slowest step is taken as the round trip, because a nearby proxy may
@@ -40,9 +35,9 @@ internal sealed class Traffic
         }
     }
 
-    /// <summary>Extends a time limit if it is too short for a small operation at the measured round trip.</summary>
-    public TimeSpan AllowForDistance(TimeSpan limit) =>
-        TimeSpan.FromTicks(Math.Max(limit.Ticks, RoundTripsPerOperation * Volatile.Read(ref _roundTripTicks)));
+    /// <summary>Extends a time limit if it is too short to connect and complete a small operation.</summary>
+    public TimeSpan AllowForDistance(TimeSpan limit) => HandshakeLimit.Extend(
+        TimeSpan.FromTicks(Math.Max(limit.Ticks, RoundTripsPerOperation * Volatile.Read(ref _roundTripTicks))));
 
     /// <summary>Records that a long-lived connection, on which the server had responded, has closed.</summary>
     public void OnConnectionLost() => Volatile.Write(ref _lostAt, Stopwatch.GetTimestamp());
@@ -51,22 +46,5 @@ internal sealed class Traffic
     {
         var lostAt = Volatile.Read(ref _lostAt);
         return lostAt != 0 && Stopwatch.GetElapsedTime(lostAt) < time;
-    }
-
-    public Stream Add(Stream connection)
-    {
-        _open[connection] = true;
-        return connection;
-    }
-
-    public void Remove(Stream connection) => _open.TryRemove(connection, out _);
-
-    /// <summary>Closes all connections, which fails their calls and streams as a connection reset would.</summary>
-    public void Abort()
-    {
-        foreach (var connection in _open.Keys)
-        {
-            connection.Dispose();
-        }
     }
 }

@@ -19,6 +19,9 @@ internal static partial class ClientLog
     [LoggerMessage(4030, LogLevel.Information, "Calls to {Endpoint} keep failing ({Reason}); reconnecting.")]
     public static partial void Reconnecting(this ILogger logger, string endpoint, QuorateErrorReason reason);
 
+    [LoggerMessage(4031, LogLevel.Information, "The connection to {Endpoint} stopped responding; using a new one.")]
+    public static partial void ConnectionStalled(this ILogger logger, string endpoint);
+
     [LoggerMessage(4009, LogLevel.Error, "A ConnectionStateChanged handler threw an exception.")]
     public static partial void StateHandlerFailed(this ILogger logger, Exception error);
 

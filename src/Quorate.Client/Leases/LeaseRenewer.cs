@@ -91,7 +91,10 @@ internal sealed class LeaseRenewer : IAsyncDisposable
 
             stream = new RenewalStream(endpoint, Closed);
             await SendRenewalsAsync(endpoint, stream, ticks).ConfigureAwait(false);
-            _endpoints.FailOverFrom(endpoint);
+            if (!stream.HasStalled)
+            {
+                _endpoints.FailOverFrom(endpoint);
+            }
         }
         catch (RpcException cause) when (!Closed.IsCancellationRequested)
         {
@@ -116,8 +119,15 @@ internal sealed class LeaseRenewer : IAsyncDisposable
 
     private async Task SendRenewalsAsync(Endpoint endpoint, RenewalStream stream, PeriodicTimer ticks)
     {
+        using var wait = new StallWait(endpoint.RenewalDetector);
         while (!stream.Reading.IsCompleted)
         {
+            if (stream.HasStalled)
+            {
+                ReplaceOverdue(stream);
+                return;
+            }
+
             if (stream.IsOverdue)
             {
                 endpoint.OnRenewalOverdue(stream.LongestWait);
@@ -130,7 +140,9 @@ internal sealed class LeaseRenewer : IAsyncDisposable
                 ReplaceOverdue(null);
             }
 
-            foreach (var lease in LiveLeases().Where(static lease => lease.IsDue))
+            var due = LiveLeases().FindAll(static lease => lease.IsDue);
+            wait.Set(due.Count > 0);
+            foreach (var lease in due)
             {
                 await stream.RenewAsync(lease).ConfigureAwait(false);
             }

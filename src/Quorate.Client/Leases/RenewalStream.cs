@@ -14,9 +14,13 @@ internal sealed class RenewalStream : IDisposable
 {
     private readonly AsyncDuplexStreamingCall<LeaseKeepAliveRequest, LeaseKeepAliveResponse> _call;
     private readonly ConcurrentDictionary<long, (KeptLease Lease, long SentAt)> _pending = new();
+    private readonly StallDetector? _detector;
+    private readonly int? _failoversAtStart;
 
     public RenewalStream(Endpoint endpoint, CancellationToken closed)
     {
+        _detector = endpoint.RenewalDetector;
+        _failoversAtStart = _detector?.Failovers;
         _call = endpoint.Renewals.LeaseKeepAlive(Caller.LeaderNeeded, cancellationToken: closed);
         Reading = ReadAsync(closed);
         _ = Outage.IgnoreErrorsAsync(Reading);
@@ -27,6 +31,9 @@ internal sealed class RenewalStream : IDisposable
 
     /// <summary>The leases whose renewals have no response yet.</summary>
     public IEnumerable<KeptLease> Pending => _pending.Select(static entry => entry.Value.Lease);
+
+    /// <summary>Whether the stall detector has left this stream's connection for one that works.</summary>
+    public bool HasStalled => _detector?.Failovers != _failoversAtStart;
 
     /// <summary>Whether a renewal has had no response for a whole renewal interval.</summary>
     public bool IsOverdue =>

@@ -203,11 +203,16 @@ internal sealed class WatchStream(Caller caller, QuorateClientOptions options, M
     {
         using var call = CancellationTokenSource.CreateLinkedTokenSource(_ends.Token);
         using var stream = endpoint.Watch.Watch(headers, cancellationToken: call.Token);
+
+        // An established watch may be idle for any length of time, but the first create request must get a response.
+        using var wait = new StallWait(endpoint.Detector);
+        wait.Set(IsCreating());
         var writing = WriteAllAsync(stream.RequestStream, requests, call);
         try
         {
             while (await stream.ResponseStream.MoveNext(_ends.Token).ConfigureAwait(false))
             {
+                wait.Set(isWaiting: false);
                 var response = stream.ResponseStream.Current;
                 var header = caller.HeaderOf(endpoint, response.Header);
                 if (response is { Created: true, Canceled: false })
@@ -228,6 +233,14 @@ internal sealed class WatchStream(Caller caller, QuorateClientOptions options, M
             Close();
             stream.Dispose();
             await writing.ConfigureAwait(false);
+        }
+    }
+
+    private bool IsCreating()
+    {
+        lock (_gate)
+        {
+            return _creating.Count > 0;
         }
     }
 

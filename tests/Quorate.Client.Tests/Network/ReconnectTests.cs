@@ -93,7 +93,7 @@ public sealed class ReconnectTests(OneNode node) : IClassFixture<OneNode>
         List<double> times = [];
         for (var elapsed = TimeSpan.Zero; elapsed <= outage; elapsed += Step)
         {
-            if (schedule.OnFailed(TimeSpan.Zero, hasLostQuorum: false))
+            if (schedule.OnFailed(TimeSpan.Zero, isUrgent: false))
             {
                 times.Add(elapsed.TotalSeconds);
             }

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
 
@@ -24,6 +25,9 @@ internal sealed class LoadBalancer : IDisposable
 
     public TestNode Target { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
 
+    /// <summary>Addresses that the next connections go to instead of the target, one connection each.</summary>
+    public ConcurrentQueue<string> Detours { get; } = new();
+
     public IPEndPoint Address => (IPEndPoint)_listener.LocalEndpoint;
 
     /// <summary>The number of connections so far.</summary>
@@ -47,13 +51,14 @@ internal sealed class LoadBalancer : IDisposable
 
     private async Task RelayAsync(TcpClient accepted)
     {
+        var target = Detours.TryDequeue(out var detour) ? detour : Target.Endpoint;
         Interlocked.Increment(ref _accepted);
         using var near = accepted;
         using var far = new TcpClient(AddressFamily.InterNetwork) { NoDelay = true };
         try
         {
             near.NoDelay = true;
-            await far.ConnectAsync(IPEndPoint.Parse(Target.Endpoint), _disposed.Token);
+            await far.ConnectAsync(IPEndPoint.Parse(target), _disposed.Token);
             var (client, member) = (near.GetStream(), far.GetStream());
             await Task.WhenAny(
                 client.CopyToAsync(member, _disposed.Token), member.CopyToAsync(client, _disposed.Token));
