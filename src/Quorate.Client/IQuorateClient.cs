@@ -62,7 +62,7 @@ public interface IQuorateClient : IAsyncDisposable
     /// <exception cref="NotSupportedException">A custom implementation of this interface does not offer it.</exception>
     IAuthClient Auth => throw new NotSupportedException($"{GetType().Name} does not support auth calls.");
 
-    /// <summary>Gets the endpoints that the client connects to.</summary>
+    /// <summary>Gets the configured endpoints, without those that the client has learned.</summary>
     IReadOnlyList<string> Endpoints { get; }
 
     /// <summary>

@@ -6,6 +6,7 @@ using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using Quorate.Client.Admin;
 using Quorate.Client.Calls;
+using Quorate.Client.Calls.Sync;
 
 namespace Quorate.Client;
 
@@ -15,6 +16,7 @@ public sealed class QuorateClient : IQuorateClient, IDisposable
 {
     private readonly EndpointPool _endpoints;
     private readonly LeaderFinder _leader;
+    private readonly MemberSync _sync;
     private readonly LeaseRenewer _renewer;
     private readonly Candidates _candidates;
     private readonly WatchStream _stream;
@@ -92,6 +94,8 @@ public sealed class QuorateClient : IQuorateClient, IDisposable
         Auth = new AuthClient(caller);
         Admin = new AdminClient(new HttpCalls(caller, options), options);
         _cleanupTimeout = caller.CleanupTimeout;
+        _sync = new MemberSync(endpoints, options);
+        _sync.Start();
         if (options.FailFast)
         {
             endpoints.Monitor.Start(this);
@@ -154,6 +158,9 @@ public sealed class QuorateClient : IQuorateClient, IDisposable
 
     internal ILogger Logger => _endpoints.Logger;
 
+    /// <summary>The names of the configured and the learned endpoints.</summary>
+    internal IEnumerable<string> EndpointsInUse => _endpoints.All.Select(static endpoint => endpoint.Name);
+
     internal CancellationToken Closed => _endpoints.Closed;
 
     /// <summary>Creates a separate watch stream. The caller must dispose it, also when the client closes.</summary>
@@ -191,8 +198,9 @@ public sealed class QuorateClient : IQuorateClient, IDisposable
 
         await CloseAsync(_candidates).ConfigureAwait(false);
         _endpoints.OnClosing();
-        await CloseAsync(_stream, _keyStream, _renewer, _leader).ConfigureAwait(false);
+        await CloseAsync(_stream, _keyStream, _renewer, _leader, _sync).ConfigureAwait(false);
         _endpoints.Dispose();
+        _sync.CloseConnections();
     }
 
     /// <summary>Does the same as <see cref="DisposeAsync"/>, and blocks until it is done.</summary>

@@ -113,6 +113,14 @@ public sealed partial record QuorateClientOptions
     public TimeSpan StallTimeout { get; set; } = TimeSpan.FromSeconds(1.5);
 
     /// <summary>
+    /// Gets or sets how often the client reads the member list, to use the members' advertised addresses in addition to
+    /// <see cref="Endpoints"/>. It uses only those that respond and belong to the same cluster. If this is set, the
+    /// client connects when it is created.
+    /// </summary>
+    /// <value>The default is zero, which disables this, as does <see cref="Timeout.InfiniteTimeSpan"/>.</value>
+    public TimeSpan AutoSyncInterval { get; set; }
+
+    /// <summary>
     /// Gets a value indicating whether calls are sent directly to the leader when its endpoint is known, which avoids
     /// forwarding. Otherwise, the client keeps using the first endpoint that responds.
     /// </summary>
@@ -170,6 +178,9 @@ public sealed partial record QuorateClientOptions
     /// <summary>Gets the dialer. Tests replace it to control DNS.</summary>
     internal Dialer Dialer { get; init; } = Calls.Connections.Dialer;
 
+    /// <summary>Gets the cluster that every new connection must lead to. Only learned endpoints have one.</summary>
+    internal ulong? RequiredClusterId { get; init; }
+
     /// <summary>Returns every reason why a client cannot be created with these options.</summary>
     internal List<string> FindErrors()
     {
@@ -183,6 +194,10 @@ public sealed partial record QuorateClientOptions
         Require(
             StallTimeout == Timeout.InfiniteTimeSpan || StallTimeout is { TotalSeconds: >= 0.1, TotalDays: <= 1 },
             "the stall timeout must be between 100 ms and one day, or infinite");
+        var isSyncOff = AutoSyncInterval == TimeSpan.Zero || AutoSyncInterval == Timeout.InfiniteTimeSpan;
+        Require(
+            isSyncOff || AutoSyncInterval is { TotalSeconds: >= 0.1, TotalDays: <= 1 },
+            "AutoSyncInterval must be between 100 ms and one day, or zero");
         Require(WatchAnswersMax > 0, "MaxBufferedWatchResponses or WatchAnswersMax must be at least 1");
         Require(KeyWatchesMax > 0, "the limit on key watches must be at least 1");
         Require(

@@ -3,6 +3,7 @@ using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
 using Grpc.Net.Client;
+using Quorate.Client.Calls.Sync;
 using Quorate.Client.Calls.Tls;
 
 namespace Quorate.Client.Calls;
@@ -69,11 +70,11 @@ internal static class Connections
 
     /// <summary>Opens a TCP or Unix socket connection, without TLS.</summary>
     /// <exception cref="DialException">The connection failed.</exception>
-    public static Task<Stream> OpenAsync(
+    public static Task<NetworkStream> OpenAsync(
         EndpointAddress address, QuorateClientOptions options, CancellationToken cancellationToken) =>
         OpenAsync(address, options, new Route(), cancellationToken);
 
-    private static async Task<Stream> OpenAsync(
+    private static async Task<NetworkStream> OpenAsync(
         EndpointAddress address, QuorateClientOptions options, Route route, CancellationToken cancellationToken)
     {
         var dialer = options.Dialer;
@@ -115,12 +116,31 @@ internal static class Connections
             var startedAt = Stopwatch.GetTimestamp();
             var stream = await OpenAsync(address, options, route, cancellationToken).ConfigureAwait(false);
             traffic.OnHandshake(startedAt);
-            if (handshake is null)
+            var remote = stream.Socket.RemoteEndPoint as IPEndPoint;
+            var connection = handshake is null
+                ? stream
+                : await SecureAsync(handshake, stream, cancellationToken).ConfigureAwait(false);
+            if (options.RequiredClusterId is null)
             {
-                return stream;
+                return connection;
             }
 
-            startedAt = Stopwatch.GetTimestamp();
+            try
+            {
+                await ClusterCheck.VerifyAsync(address, remote!.Address, options, traffic, cancellationToken)
+                    .ConfigureAwait(false);
+                return connection;
+            }
+            catch
+            {
+                await connection.DisposeAsync().ConfigureAwait(false);
+                throw;
+            }
+        }
+
+        async Task<Stream> SecureAsync(TlsHandshake handshake, Stream stream, CancellationToken cancellationToken)
+        {
+            var startedAt = Stopwatch.GetTimestamp();
             var secure = await traffic.HandshakeLimit.RunAsync(
                 async limit => await handshake.RunAsync(stream, protocol, limit).ConfigureAwait(false),
                 options.ConnectTimeout, cancellationToken).ConfigureAwait(false);

@@ -87,6 +87,9 @@ internal sealed class Endpoint : IDisposable
     /// <summary>Whether the client is avoiding this endpoint because it does not respond.</summary>
     public bool IsStalled => Detector is { IsStalled: true };
 
+    /// <summary>Whether no gRPC call or stream is in progress.</summary>
+    public bool IsIdle => _connection is { IsIdle: true } && _renewalConnection is { IsIdle: true };
+
     /// <summary>Supplies the token for calls to this endpoint; null if they carry no credentials.</summary>
     public Session? Session { get; }
 

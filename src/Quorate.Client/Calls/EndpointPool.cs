@@ -3,6 +3,7 @@ using System.Diagnostics;
 using Grpc.Core;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
+using Lock = System.Threading.Lock;
 
 namespace Quorate.Client.Calls;
 
@@ -12,13 +13,15 @@ namespace Quorate.Client.Calls;
 /// </summary>
 internal sealed class EndpointPool : IDisposable
 {
-    private readonly Endpoint[] _all;
+    private readonly Endpoint[] _configured;
     private readonly ConcurrentDictionary<string, Endpoint> _others = new(StringComparer.Ordinal);
     private readonly QuorateClientOptions _options;
     private readonly Session? _session;
     private readonly CancellationTokenSource _closed = new();
-    private int _current;
-    private int _failovers;
+    private readonly Lock _gate = new();
+    private volatile Endpoint[] _all;
+    private volatile Endpoint _current;
+    private int _changes;
     private volatile bool _isClosing;
 
     /// <summary>
@@ -29,9 +32,10 @@ internal sealed class EndpointPool : IDisposable
         _options = options;
         _session = Session.Of(options);
         Logger = new SafeLogger(options.LoggerFactory?.CreateLogger(ClientTelemetry.Name) ?? NullLogger.Instance);
-        _all = inProcess is null
+        _all = _configured = inProcess is null
             ? [.. options.Endpoints.Select(name => new Endpoint(name, Parse(name), options, _session, Logger))]
             : [new Endpoint("in-process", inProcess, options, _session)];
+        _current = _all[0];
         Names = Array.ConvertAll(_all, static endpoint => endpoint.Name);
         Array.ForEach(_all, one => one.Diagnosis?.Cluster = Array.ConvertAll(_all, static other => other.Traffic!));
         Supervisor = new Supervisor(Logger.BackgroundTaskFailed, _ => _isClosing);
@@ -54,17 +58,17 @@ internal sealed class EndpointPool : IDisposable
     /// <summary>The names of the configured endpoints.</summary>
     public IReadOnlyList<string> Names { get; }
 
-    /// <summary>The number of configured endpoints.</summary>
+    /// <summary>The number of endpoints that calls may use.</summary>
     public int Count => _all.Length;
 
-    /// <summary>The configured endpoints.</summary>
+    /// <summary>The configured endpoints, followed by those learned from the member list.</summary>
     public IReadOnlyList<Endpoint> All => _all;
 
-    /// <summary>The number of failovers.</summary>
-    public int Failovers => Volatile.Read(ref _failovers);
+    /// <summary>The number of failovers and of changes to <see cref="All"/>.</summary>
+    public int Changes => Volatile.Read(ref _changes);
 
     /// <summary>The endpoint for new calls.</summary>
-    public Endpoint Current => _all[Volatile.Read(ref _current)];
+    public Endpoint Current => _current;
 
     /// <summary>Fails over from an endpoint, and returns the next one to try.</summary>
     /// <remarks>
@@ -73,33 +77,47 @@ internal sealed class EndpointPool : IDisposable
     /// </remarks>
     public Endpoint FailOverFrom(Endpoint failed)
     {
-        var at = Array.IndexOf(_all, failed);
-        var next = (at + 1) % _all.Length;
-
-        // Skip stalled endpoints. A frozen process still accepts connections, so a write sent there would have an
-        // unknown outcome.
-        for (var skipped = 0; skipped < _all.Length && _all[next].IsStalled; skipped++)
+        lock (_gate)
         {
-            next = (next + 1) % _all.Length;
-        }
+            // If many calls fail at once, only the first one changes the endpoint.
+            if (_current != failed)
+            {
+                return _current;
+            }
 
-        // If many calls fail at once, only the first one changes the endpoint.
-        if (Interlocked.CompareExchange(ref _current, next, at) == at)
-        {
-            Interlocked.Increment(ref _failovers);
-        }
+            // Skip stalled endpoints. A frozen process still accepts connections, so a write sent there would have an
+            // unknown outcome.
+            var next = (Array.IndexOf(_all, failed) + 1) % _all.Length;
+            for (var skipped = 0; skipped < _all.Length && _all[next].IsStalled; skipped++)
+            {
+                next = (next + 1) % _all.Length;
+            }
 
-        return Current;
+            _changes++;
+            return _current = _all[next];
+        }
     }
 
-    /// <summary>Sends new calls to this endpoint.</summary>
-    public void Prefer(Endpoint endpoint) => Volatile.Write(ref _current, Array.IndexOf(_all, endpoint));
+    /// <summary>Sends new calls to this endpoint, unless it has been removed.</summary>
+    public void Prefer(Endpoint endpoint)
+    {
+        lock (_gate)
+        {
+            _current = _all.Contains(endpoint) ? endpoint : _current;
+        }
+    }
 
     /// <summary>Switches new calls to the working endpoint, if the failed one is still the current endpoint.</summary>
     public void Replace(Endpoint failed, Endpoint working)
     {
-        Interlocked.CompareExchange(ref _current, Array.IndexOf(_all, working), Array.IndexOf(_all, failed));
-        Interlocked.Increment(ref _failovers);
+        lock (_gate)
+        {
+            _changes++;
+            if (_current == failed)
+            {
+                Prefer(working);
+            }
+        }
     }
 
     /// <summary>
@@ -107,19 +125,50 @@ internal sealed class EndpointPool : IDisposable
     /// created on first use.
     /// </summary>
     public Endpoint Find(string name) =>
-        Array.Find(_all, endpoint => endpoint.Name == name) ?? _others.GetOrAdd(name, CreateOther);
+        Array.Find(_configured, endpoint => endpoint.Name == name) ?? _others.GetOrAdd(name, CreateOther);
 
     /// <summary>The canonical name of an address, which <see cref="Find"/> maps back to it.</summary>
     public string NameOf(EndpointAddress address) => address.ToName(defaultsToTls: _options.Tls is not null);
 
     /// <summary>Whether the user has configured this address.</summary>
-    public bool IsConfigured(EndpointAddress address) => Array.Exists(_all, endpoint => endpoint.Address == address);
+    public bool IsConfigured(EndpointAddress address) =>
+        Array.Exists(_configured, endpoint => endpoint.Address == address);
+
+    /// <summary>Whether an address sends plaintext over the network, although a configured one does not.</summary>
+    public bool IsLessSecure(EndpointAddress address) =>
+        address.IsExposed && Array.Exists(_configured, static endpoint => endpoint.Address is { IsExposed: false });
+
+    /// <summary>Creates an endpoint that connects only to members of one cluster. The caller must dispose it.</summary>
+    public Endpoint CreateLearned(EndpointAddress address, ulong clusterId)
+    {
+        var options = _options with { RequiredClusterId = clusterId };
+        var endpoint = new Endpoint(NameOf(address), address, options, _session, Logger);
+        endpoint.DetectStalls(this, options);
+        return endpoint;
+    }
+
+    /// <summary>Replaces the endpoints that follow the configured ones. Calls in progress continue.</summary>
+    public void SetLearned(Endpoint[] learned)
+    {
+        Endpoint[] all = [.. _configured, .. learned];
+        lock (_gate)
+        {
+            if (_all.SequenceEqual(all))
+            {
+                return;
+            }
+
+            _all = all;
+            _current = all.Contains(_current) ? _current : all[0];
+            _changes++;
+        }
+    }
 
     /// <summary>Looks up all host names, and waits until one endpoint has an address.</summary>
     public async Task ResolveAsync(CancellationToken cancellationToken)
     {
         var startedAt = Stopwatch.GetTimestamp();
-        await foreach (var lookup in Task.WhenEach(_all.Select(TryResolveAsync)).ConfigureAwait(false))
+        await foreach (var lookup in Task.WhenEach(_configured.Select(TryResolveAsync)).ConfigureAwait(false))
         {
             if (await lookup.ConfigureAwait(false))
             {
@@ -158,7 +207,7 @@ internal sealed class EndpointPool : IDisposable
     {
         Monitor.OnClosed();
         _closed.Cancel();
-        foreach (var endpoint in _all.Concat(_others.Values))
+        foreach (var endpoint in _configured.Concat(_others.Values))
         {
             endpoint.Dispose();
         }
@@ -171,7 +220,8 @@ internal sealed class EndpointPool : IDisposable
     private Endpoint CreateOther(string name)
     {
         var address = Parse(name);
-        var isDowngrade = !IsConfigured(address) && Array.Exists(_all, endpoint => endpoint.IsDowngradeTo(address));
+        var isDowngrade =
+            !IsConfigured(address) && Array.Exists(_configured, endpoint => endpoint.IsDowngradeTo(address));
         return new Endpoint(name, address, _options, isDowngrade ? null : _session, Logger);
     }
 }

@@ -4,8 +4,8 @@ using Quorate.Protocol;
 namespace Quorate.Client.Calls;
 
 /// <summary>
-/// Finds the leader's endpoint. It requests the status of each member after a failover, and when responses show a new
-/// term.
+/// Finds the leader's endpoint. It requests the status of each member after a failover or a change of the endpoints,
+/// and when responses show a new term.
 /// </summary>
 internal sealed class LeaderFinder(EndpointPool endpoints, QuorateClientOptions options) : IAsyncDisposable
 {
@@ -16,15 +16,15 @@ internal sealed class LeaderFinder(EndpointPool endpoints, QuorateClientOptions 
     private readonly CancellationTokenSource _disposed = new();
     private Task _finding = Task.CompletedTask;
     private ulong _searchedTerm;
-    private int _searchedFailovers;
+    private int _searchedChanges;
     private int _responses;
 
     /// <summary>Records the term of a response.</summary>
     public void OnResponse(ulong term)
     {
-        var failovers = endpoints.Failovers;
+        var changes = endpoints.Changes;
         var isUnchangedSinceSearch =
-            term == Volatile.Read(ref _searchedTerm) && failovers == Volatile.Read(ref _searchedFailovers);
+            term == Volatile.Read(ref _searchedTerm) && changes == Volatile.Read(ref _searchedChanges);
         if (isUnchangedSinceSearch || endpoints.Count <= 1 || !options.PreferLeader)
         {
             return;
@@ -35,7 +35,7 @@ internal sealed class LeaderFinder(EndpointPool endpoints, QuorateClientOptions 
         if (responses == ResponsesBeforeSearch)
         {
             _finding = endpoints.Supervisor.RunAsync(
-                "leader discovery", () => FindAsync(term, failovers), _disposed.Token);
+                "leader discovery", () => FindAsync(term, changes), _disposed.Token);
         }
     }
 
@@ -46,7 +46,7 @@ internal sealed class LeaderFinder(EndpointPool endpoints, QuorateClientOptions 
         await _finding.ConfigureAwait(false);
     }
 
-    private async Task FindAsync(ulong term, int failovers)
+    private async Task FindAsync(ulong term, int changes)
     {
         // Never move from a TLS endpoint to a plaintext one just to reach the leader directly.
         var current = endpoints.Current;
@@ -65,7 +65,7 @@ internal sealed class LeaderFinder(EndpointPool endpoints, QuorateClientOptions 
         }
 
         Volatile.Write(ref _searchedTerm, term);
-        Volatile.Write(ref _searchedFailovers, failovers);
+        Volatile.Write(ref _searchedChanges, changes);
         Volatile.Write(ref _responses, 0);
     }
 

@@ -41,6 +41,18 @@ internal sealed class ReconnectingChannel : CallInvoker, IDisposable
     /// <summary>The sockets of the connection that new calls use.</summary>
     public OpenSockets Sockets => Volatile.Read(ref _current).Route.Sockets;
 
+    /// <summary>Whether no call or stream is in progress.</summary>
+    public bool IsIdle
+    {
+        get
+        {
+            lock (_gate)
+            {
+                return _current.Users == 1 && _others.Count == 0;
+            }
+        }
+    }
+
     public override AsyncUnaryCall<TResponse> AsyncUnaryCall<TRequest, TResponse>(
         Method<TRequest, TResponse> method, string? host, CallOptions options, TRequest request)
     {

@@ -72,7 +72,7 @@ internal sealed class RetryPolicy(
         _failures++;
 
         // Fail at once if TLS failed at every endpoint. Retrying cannot fix a bad certificate or an http/https mix-up.
-        if (_tlsFaultsInRow == endpoints.Count)
+        if (_tlsFaultsInRow >= endpoints.Count)
         {
             var hasTlsError = _error.Reason == QuorateErrorReason.TlsHandshakeFailed;
             throw ReportFailure(hasTlsError ? _error : fault.ToException(failed));

@@ -22,6 +22,14 @@ internal static partial class ClientLog
     [LoggerMessage(4031, LogLevel.Information, "The connection to {Endpoint} stopped responding; using a new one.")]
     public static partial void ConnectionStalled(this ILogger logger, string endpoint);
 
+    [LoggerMessage(4032, LogLevel.Information,
+        "Read the member list; the endpoints are {Endpoints}. Unusable addresses: {Problems}.")]
+    public static partial void MembersSynced(this ILogger logger, string endpoints, string problems);
+
+    [LoggerMessage(4033, LogLevel.Warning,
+        "Failed to read the member list from {Endpoint}, so the endpoints stay unchanged: {Cause}")]
+    public static partial void MemberListRejected(this ILogger logger, string endpoint, string cause);
+
     [LoggerMessage(4009, LogLevel.Error, "A ConnectionStateChanged handler threw an exception.")]
     public static partial void StateHandlerFailed(this ILogger logger, Exception error);
 

@@ -85,6 +85,13 @@ public sealed class QuorateClientSettings
         set => _options = _options with { StallTimeout = value };
     }
 
+    /// <inheritdoc cref="QuorateClientOptions.AutoSyncInterval"/>
+    public TimeSpan AutoSyncInterval
+    {
+        get => _options.AutoSyncInterval;
+        set => _options = _options with { AutoSyncInterval = value };
+    }
+
     /// <inheritdoc cref="QuorateClientOptions.SilenceMax"/>
     public TimeSpan SilenceMax { get => _options.SilenceMax; set => _options = _options with { SilenceMax = value }; }
 

@@ -23,6 +23,7 @@ internal static class SettingsReader
         ("ConnectTimeout", static (to, setting) => to.ConnectTimeout = setting.ToDuration()),
         ("LeaderTimeout", static (to, setting) => to.LeaderTimeout = setting.ToDuration()),
         ("StallTimeout", static (to, setting) => to.StallTimeout = setting.ToDuration()),
+        ("AutoSyncInterval", static (to, setting) => to.AutoSyncInterval = setting.ToDuration()),
         ("SilenceMax", static (to, setting) => to.SilenceMax = setting.ToDuration()),
         ("KeyWatchLifetime", static (to, setting) => to.KeyWatchLifetime = setting.ToDuration()),
         ("NeedsLeader", static (to, setting) => to.NeedsLeader = setting.ToBoolean()),

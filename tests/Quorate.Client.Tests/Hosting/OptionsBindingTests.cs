@@ -110,6 +110,7 @@ public sealed class OptionsBindingTests
     [InlineData("a:1;User=app;Token=hunter2", "Token cannot be combined")]
     [InlineData("a:1;Timeout=5", "Timeout is '5', but must be a duration")]
     [InlineData("a:1;Timeout=0s", "the call timeout must be greater than 0")]
+    [InlineData("a:1;AutoSyncInterval=1ms", "AutoSyncInterval must be between 100 ms and one day")]
     [InlineData("a:1;CaFile=missing.crt", "missing.crt")]
     [InlineData("http://app:hunter2@a:1", "pass the user name and password separately")]
     public void Invalid_connection_string_is_explained_without_its_secret(string text, string expected)
