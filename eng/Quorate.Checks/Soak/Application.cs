@@ -15,10 +15,11 @@ internal sealed class Application : IAsyncDisposable
     /// <summary>No fault lasts half as long as this, so no such lease may be lost.</summary>
     public static readonly TimeSpan LongTtl = TimeSpan.FromSeconds(30);
 
-    private const int Leases = 50, PrefixedEvery = 3;
+    private const int Leases = 50, PrefixedEvery = 3, SyncingEvery = 5;
     private const string Job = "job";
 
     private static readonly TimeSpan ShortTtl = TimeSpan.FromSeconds(4), LockTtl = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan SyncInterval = TimeSpan.FromSeconds(5);
     private readonly string _name, _prefix;
     private readonly Tenant _tenant;
     private readonly Timeline _timeline;
@@ -37,9 +38,13 @@ internal sealed class Application : IAsyncDisposable
         _prefix = number % PrefixedEvery == 0 ? $"{tenant.Name}/" : "";
         var endpoints = deployment.Endpoints;
         _random.Shuffle(endpoints);
+
+        // Some applications know only one member, and must learn the others to survive its faults.
+        var learnsMembers = number % SyncingEvery == SyncingEvery - 1;
         _client = new QuorateClient(new QuorateClientOptions
         {
-            Endpoints = endpoints,
+            Endpoints = learnsMembers ? endpoints[..1] : endpoints,
+            AutoSyncInterval = learnsMembers ? SyncInterval : TimeSpan.Zero,
             Prefix = _prefix,
             PreferLeader = number % 2 == 0,
             Tls = deployment.TlsOf("app"),
