@@ -117,6 +117,10 @@ spec:
               app.kubernetes.io/name: quorate
       containers:
         - name: quorate
+          volumeMounts:
+            - {name: data, mountPath: /var/lib/quorate}
+            - {name: scratch, mountPath: /mnt}
+            - {name: scratch, mountPath: /tmp}
           image: quorate:0.2.0
           securityContext:
             allowPrivilegeEscalation: false
@@ -124,10 +128,6 @@ spec:
               drop:
               - ALL
             readOnlyRootFilesystem: true
-          volumeMounts:
-            - {name: data, mountPath: /var/lib/quorate}
-            - {name: scratch, mountPath: /mnt}
-            - {name: scratch, mountPath: /tmp}
           envFrom:
             - configMapRef: {name: quorate-maintenance, optional: true}
             - configMapRef: {name: quorate-replicas, optional: true}
@@ -247,6 +247,10 @@ spec:
         # A pod that starts while the ConfigMap quorate-maintenance exists waits here, so that offline commands such
         # as a restore can use its volume.
         - name: maintenance
+          volumeMounts:
+            - {name: data, mountPath: /var/lib/quorate}
+            - {name: scratch, mountPath: /mnt}
+            - {name: scratch, mountPath: /tmp}
           image: quorate:0.2.0
           securityContext:
             allowPrivilegeEscalation: false
@@ -254,10 +258,6 @@ spec:
               drop:
               - ALL
             readOnlyRootFilesystem: true
-          volumeMounts:
-            - {name: data, mountPath: /var/lib/quorate}
-            - {name: scratch, mountPath: /mnt}
-            - {name: scratch, mountPath: /tmp}
           envFrom:
             - configMapRef: {name: quorate-maintenance, optional: true}
             - configMapRef: {name: quorate-replicas, optional: true}
@@ -275,7 +275,11 @@ spec:
               value: "quorate-0=http://quorate-0.$(DOMAIN):2380,\
                 quorate-1=http://quorate-1.$(DOMAIN):2380,\
                 quorate-2=http://quorate-2.$(DOMAIN):2380"
-          command: [sh, -c, 'if [ -n "$MAINTENANCE" ]; then trap "exit 1" TERM; sleep infinity & wait; exit 1; fi']
+          command:
+            - sh
+            - -ec
+            - |
+              if [ -n "$MAINTENANCE" ]; then trap "exit 1" TERM; sleep infinity & wait; exit 1; fi
           resources:
             limits:
               memory: 4Gi

@@ -28,8 +28,10 @@ class Pod(Container):
         volumes = {volume["name"]: volume.get("secret") for volume in self.spec["volumes"]}
         for mount in container["volumeMounts"]:
             folder = self.folder / mount["mountPath"].lstrip("/")
-            if (secret := volumes.get(mount["name"])) and not folder.exists():
-                folder.mkdir(parents=True)
+            if folder.exists():
+                continue
+            folder.mkdir(parents=True)
+            if secret := volumes.get(mount["name"]):
                 for key, text in self.secrets[secret["secretName"]].items():
                     (folder / key).write_text(text)
         variables = self.environment(container)

@@ -115,12 +115,13 @@ def test_the_shutdown_delay_extends_the_grace_period(value, command, grace_perio
     assert pod["terminationGracePeriodSeconds"] == grace_period
 
 
-@pytest.mark.parametrize(("path", "volume"), [("/other", "scratch"), ("/tmp", "own"), ("/tmp/", "own")])
-def test_every_container_has_one_volume_at_tmp(path, volume):
+@pytest.mark.parametrize("path", ["/other", "/tmp", "/tmp/", "/etc/hosts"])
+def test_an_extra_mount_replaces_the_charts_own(path):
     pod = pod_spec(ALL_VALUES, "--set-json", f"extraVolumeMounts={json.dumps([{'name': 'own', 'mountPath': path}])}")
 
     for container in pod["containers"] + pod["initContainers"]:
-        assert [mount["name"] for mount in container["volumeMounts"] if "/tmp" in mount["mountPath"]] == [volume]
+        paths = [mount["mountPath"].rstrip("/") for mount in container["volumeMounts"]]
+        assert paths.count(path.rstrip("/")) == paths.count("/tmp") == 1
 
 
 def test_scaling_restarts_no_pod():

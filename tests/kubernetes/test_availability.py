@@ -117,6 +117,7 @@ def test_the_same_changes_with_tls_and_a_password(release, image_tag):
         release.follow("Scaling down")
         update(release, image_tag, "update")
 
+    # This runs in quorate-0, whose name DNS still resolves to the previous pod.
     release.assert_voters(3)
     writer.assert_no_key_lost()
     writer.assert_no_request_failed()

@@ -50,12 +50,35 @@ http{{ if include "quorate.tlsSecret" . }}s{{ end }}
 {{ hasKey .Values "shutdownDelaySeconds" | ternary .Values.shutdownDelaySeconds 3 | int }}
 {{- end }}
 
-{{/* Empty unless extraVolumeMounts has a /tmp of its own. Kubernetes rejects two mounts at one path. */}}
-{{- define "quorate.hasOwnTmp" -}}
-{{ range .Values.extraVolumeMounts }}{{ if eq (clean .mountPath) "/tmp" }}true{{ end }}{{ end }}
+{{/* Empty unless extraVolumeMounts uses the path in (list . PATH). Kubernetes rejects two mounts at one path. */}}
+{{- define "quorate.hasExtraMount" -}}
+{{ range (first .).Values.extraVolumeMounts }}{{ if eq (clean .mountPath) (last $) }}true{{ end }}{{ end }}
 {{- end }}
 
-{{/* What all containers share. It ends with the env list, so that a container can append to it. */}}
+{{/* The mounts of all containers. A container can append to the list. */}}
+{{- define "quorate.mounts" -}}
+volumeMounts:
+  - {name: data, mountPath: /var/lib/quorate}
+  - {name: scratch, mountPath: /mnt}
+  {{- /* Setting TMPDIR instead would move a restore's decrypted copy from the data volume to the node's disk. */}}
+  {{- if not (include "quorate.hasExtraMount" (list . "/tmp")) }}
+  - {name: scratch, mountPath: /tmp}
+  {{- end }}
+  {{- if include "quorate.tlsSecret" . }}
+  - {name: tls, mountPath: /run/quorate/tls, readOnly: true}
+  {{- end }}
+  {{- if .Values.auth.existingSecret }}
+  - {name: auth, mountPath: /run/quorate/auth, readOnly: true}
+  {{- end }}
+  {{- if .Values.backup.keySecret }}
+  - {name: backup-key, mountPath: /run/quorate/backup, readOnly: true}
+  {{- end }}
+  {{- with .Values.extraVolumeMounts }}
+  {{- toYaml . | nindent 2 }}
+  {{- end }}
+{{- end }}
+
+{{/* What else all containers share. It ends with the env list, so that a container can append to it. */}}
 {{- define "quorate.container" -}}
 {{- $name := include "quorate.name" . }}
 {{- $scheme := include "quorate.scheme" . }}
@@ -69,25 +92,6 @@ imagePullPolicy: {{ . }}
 {{- end }}
 securityContext:
   {{- toYaml .Values.securityContext | nindent 2 }}
-volumeMounts:
-  - {name: data, mountPath: /var/lib/quorate}
-  - {name: scratch, mountPath: /mnt}
-  {{- /* Setting TMPDIR instead would move a restore's decrypted copy from the data volume to the node's disk. */}}
-  {{- if not (include "quorate.hasOwnTmp" .) }}
-  - {name: scratch, mountPath: /tmp}
-  {{- end }}
-  {{- if eq $scheme "https" }}
-  - {name: tls, mountPath: /run/quorate/tls, readOnly: true}
-  {{- end }}
-  {{- if .Values.auth.existingSecret }}
-  - {name: auth, mountPath: /run/quorate/auth, readOnly: true}
-  {{- end }}
-  {{- if .Values.backup.keySecret }}
-  - {name: backup-key, mountPath: /run/quorate/backup, readOnly: true}
-  {{- end }}
-  {{- with .Values.extraVolumeMounts }}
-  {{- toYaml . | nindent 2 }}
-  {{- end }}
 envFrom:
   - configMapRef: {name: {{ $name }}-maintenance, optional: true}
   {{- if include "quorate.bootstraps" . }}

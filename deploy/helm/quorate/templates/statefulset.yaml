@@ -1,6 +1,7 @@
 {{- include "quorate.validate" . }}
 {{- $name := include "quorate.name" . }}
 {{- $scheme := include "quorate.scheme" . }}
+{{- $ownHosts := and (eq $scheme "https") (not (include "quorate.hasExtraMount" (list . "/etc/hosts"))) }}
 {{- $shutdownDelay := include "quorate.shutdownDelay" . | int -}}
 apiVersion: apps/v1
 kind: StatefulSet
@@ -61,6 +62,10 @@ spec:
       {{- end }}
       containers:
         - name: quorate
+          {{- include "quorate.mounts" . | nindent 10 }}
+            {{- if $ownHosts }}
+            - {name: quorate-hosts, mountPath: /etc/hosts, subPath: hosts, readOnly: true}
+            {{- end }}
           {{- include "quorate.container" . | nindent 10 }}
             # Unlike the flag, this variable does not stop an image that lacks the setting.
             - {name: ETCD_RESTORE_WAITS_FOR_ALL, value: "true"}
@@ -150,12 +155,26 @@ spec:
         # A pod that starts while the ConfigMap {{ $name }}-maintenance exists waits here, so that offline commands such
         # as a restore can use its volume.
         - name: maintenance
+          {{- include "quorate.mounts" . | nindent 10 }}
+            {{- if $ownHosts }}
+            - {name: quorate-hosts, mountPath: /run/quorate/etc}
+            {{- end }}
           {{- include "quorate.container" . | nindent 10 }}
-          command: [sh, -c, 'if [ -n "$MAINTENANCE" ]; then trap "exit 1" TERM; sleep infinity & wait; exit 1; fi']
+          command:
+            - sh
+            - -ec
+            - |
+              {{- if $ownHosts }}
+              # With TLS, commands in this pod reach its member by the name in the certificate. DNS caches the previous
+              # pod's address for that name, and the kubelet's hosts file has it only with the cluster's domain.
+              sed "s/$POD_NAME.$DOMAIN/& &/" /etc/hosts > /run/quorate/etc/hosts
+              {{- end }}
+              if [ -n "$MAINTENANCE" ]; then trap "exit 1" TERM; sleep infinity & wait; exit 1; fi
           resources:
             {{- toYaml .Values.resources | nindent 12 }}
         {{- if .Values.restore.from }}
         - name: restore
+          {{- include "quorate.mounts" . | nindent 10 }}
           {{- include "quorate.container" . | nindent 10 }}
             - {name: RESTORE_FROM, value: {{ quote .Values.restore.from }}}
             - {name: RESTORE_DEADLINE, value: {{ include "quorate.restoreDeadline" . | quote }}}
@@ -168,6 +187,9 @@ spec:
         {{- end }}
       volumes:
         - {name: scratch, emptyDir: {}}
+        {{- if $ownHosts }}
+        - {name: quorate-hosts, emptyDir: {}}
+        {{- end }}
         {{- with include "quorate.tlsSecret" . }}
         - name: tls
           secret: {secretName: {{ quote . }}}
