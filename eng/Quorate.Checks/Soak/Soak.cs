@@ -268,7 +268,7 @@ internal sealed class Soak(CheckContext context) : ICheck
         ]);
         await restored.StartAllAsync();
 
-        var revision = long.Parse(merge.Split(" at revision ")[1].Split(';')[0]);
+        var revision = long.Parse(merge.Split($"{merged} at revision ")[1].Split(' ', ';', '\n')[0]);
         await using var client = deployment.NewAdminClient(node.Url);
         await Task.WhenAll(tenants.Select(tenant => tenant.VerifyAsync("the restored backup", client, revision)));
         _timeline.Require(
