@@ -3,7 +3,7 @@ using Quorate.Node;
 
 namespace Quorate.Server.Tests.Nodes;
 
-/// <summary>The readiness of restarted members, while two followers cannot find each other, as with stale DNS.</summary>
+/// <summary>The readiness of restarted members while stale DNS keeps two followers apart.</summary>
 public sealed class RollingRestartTests : IAsyncLifetime
 {
     private readonly RunningNode[] _nodes = RunningNode.Cluster("n1", "n2", "n3");

@@ -29,7 +29,7 @@ public sealed class RestartGateTests
                 var hasReport = random.Next(4) != 0;
                 member.Status = StatusOf(own, hasReport ? reached : null);
 
-                var isConnected = Followers.All(voter => own.Contains(voter) || (hasReport && !reached.Contains(voter)));
+                var isConnected = Followers.All(one => own.Contains(one) || (hasReport && !reached.Contains(one)));
                 var isLate = time.GetUtcNow() - began >= RestartGate.WaitMax;
                 byLinks += !isOpen && isConnected ? 1 : 0;
                 byTime += !isOpen && !isConnected && isLate ? 1 : 0;

@@ -23,7 +23,7 @@ internal static class MemberRemoveCommand
         var (named, force, options) = (MemberCommand.Named(), MemberCommand.Force(), new ClientOptions(context));
         var drain = new Option<TimeSpan>("--drain")
         {
-            Description = "First fail the member's readiness probe for this long, so that load balancers stop using it.",
+            Description = "First fail its readiness probe for this long, so that load balancers stop using it.",
             HelpName = "DURATION",
             CustomParser = ParseDrain,
         };
@@ -50,7 +50,7 @@ internal static class MemberRemoveCommand
         var text = result.Tokens[^1].Value;
         if (!Duration.TryParse(text, out var duration) || duration > DrainMax)
         {
-            result.AddError($"--drain '{text}' is not a duration such as 10s (at most {DurationText.Format(DrainMax)})");
+            result.AddError($"--drain '{text}' is not a duration such as 10s, up to {DurationText.Format(DrainMax)}");
         }
 
         return duration;

@@ -9,7 +9,7 @@ namespace Quorate.Server.Services;
 /// </summary>
 internal sealed class Drain(IHostedMember member, Authorizer auth, TimeProvider time, ILogger logger)
 {
-    /// <summary>The longest drain. Every drain ends by itself, so an interrupted removal leaves nothing to undo.</summary>
+    /// <summary>The longest drain. Each ends by itself, so an interrupted removal leaves nothing to undo.</summary>
     public static readonly TimeSpan DurationMax = TimeSpan.FromHours(1);
 
     private readonly Lock _gate = new();

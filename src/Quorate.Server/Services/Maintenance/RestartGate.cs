@@ -59,7 +59,7 @@ internal sealed class RestartGate(IHostedMember member, TimeProvider time)
         }
 
         var reached = report.Candidacy?.Connected ?? [];
-        var awaited = unconnected.Where(voter => reached.Contains(voter.Id)).Select(static voter => $"\"{voter.Name}\"");
+        var awaited = unconnected.Where(one => reached.Contains(one.Id)).Select(static one => $"\"{one.Name}\"");
         return string.Join(", ", awaited) is { Length: > 0 } names
             ? $"waiting up to {Math.Ceiling(_deadline.Left.TotalSeconds)} s for a connection to {names}, without which "
                 + "stopping the next member could lose the quorum"
