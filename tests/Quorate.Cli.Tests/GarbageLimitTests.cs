@@ -55,6 +55,23 @@ public sealed class GarbageLimitTests
     }
 
     [Fact]
+    public void Garbage_is_still_collected_after_many_large_values_have_survived_a_collection()
+    {
+        var (bytes, collections) = (10 * MiB, 0);
+        var limit = new GarbageLimit(() => bytes, static () => 10 * MiB, static () => 1, Collect, TimeProvider.System);
+        limit.Check();
+
+        bytes = 150 * MiB;
+        limit.Check();
+        bytes += 20 * MiB;
+        limit.Check();
+
+        Assert.Equal(2, collections);
+
+        void Collect() => (bytes, collections) = (120 * MiB, collections + 1);
+    }
+
+    [Fact]
     public void Growth_that_survives_causes_only_one_collection()
     {
         var (bytes, collections) = (10 * MiB, 0);

@@ -23,8 +23,8 @@ internal sealed class GarbageLimit(
     // Half of this is generation 0, which the runtime collects by itself.
     private const long GrowthBytesMax = 16 << 20;
 
-    // A larger heap is left to the runtime, because the pause grows with the number of objects.
-    private const long HeapBytesMax = 96 << 20;
+    // A heap with more small objects is left to the runtime, because the pause grows with their number.
+    private const long SurvivorBytesMax = 96 << 20;
 
     // Below this limit, the headroom is too small for the freed blocks that the C library would keep.
     private const long SmallLimitBytes = 512 << 20;
@@ -59,7 +59,7 @@ internal sealed class GarbageLimit(
     {
         var bytes = measureHeap();
         _smallestBytes = Math.Min(_smallestBytes, bytes);
-        var canHelp = bytes - _smallestBytes >= GrowthBytesMax && _smallestBytes <= HeapBytesMax;
+        var canHelp = bytes - _smallestBytes >= GrowthBytesMax;
         if (!canHelp || Math.Abs(bytes - _measuredBytes) < StepBytes)
         {
             return;
@@ -68,9 +68,7 @@ internal sealed class GarbageLimit(
         _measuredBytes = bytes;
         var began = time.GetTimestamp();
         var isShort = measureUse() > (began >= _cheapAgainAt ? ShortShare : UrgentShare);
-
-        // The smallest size may be as old as the process, so it does not show that the heap is still small.
-        if (isShort && measureSurvivors() <= HeapBytesMax)
+        if (isShort && measureSurvivors() <= SurvivorBytesMax)
         {
             collect();
             var ended = time.GetTimestamp();
