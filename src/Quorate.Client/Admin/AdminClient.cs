@@ -66,9 +66,12 @@ internal sealed class AdminClient(HttpCalls http, QuorateClientOptions options) 
 
     public Task DrainMemberAsync(string nameOrId, TimeSpan duration, CancellationToken cancellationToken = default)
     {
-        ArgumentOutOfRangeException.ThrowIfLessThan(duration, TimeSpan.FromMilliseconds(1));
-        var path = $"{PathOf(nameOrId)}/drain?{_timeout}&duration={(long)duration.TotalMilliseconds}ms";
-        return SendAsync(new(HttpMethod.Post, path), static response => response.Header, cancellationToken);
+        ArgumentOutOfRangeException.ThrowIfLessThan(duration, TimeSpan.Zero);
+        var path = $"{PathOf(nameOrId)}/drain?{_timeout}";
+        AdminRequest request = duration == TimeSpan.Zero
+            ? new(HttpMethod.Delete, path)
+            : new(HttpMethod.Post, $"{path}&duration={(long)Math.Ceiling(duration.TotalMilliseconds)}ms");
+        return SendAsync(request, static response => response.Header, cancellationToken);
     }
 
     public Task<MemberChange> PromoteMemberAsync(string nameOrId, CancellationToken cancellationToken = default) =>

@@ -88,7 +88,7 @@ public interface IAdminClient
     /// it is removed. The member keeps serving. The call returns as soon as the drain has begun.
     /// </summary>
     /// <param name="nameOrId">The member's name or hexadecimal ID.</param>
-    /// <param name="duration">How long the probe fails, up to an hour.</param>
+    /// <param name="duration">How long the probe fails, up to an hour. Zero ends an earlier drain.</param>
     /// <param name="cancellationToken">Cancels the call.</param>
     /// <exception cref="QuorateException">The request was rejected, or the member cannot be reached.</exception>
     /// <exception cref="NotSupportedException">A custom implementation of this interface does not offer it.</exception>

@@ -177,6 +177,9 @@ internal static partial class ServerLog
         "Draining, as requested by {Caller}: this member keeps serving, but /readyz fails for {Seconds} s.")]
     public static partial void Draining(this ILogger logger, double seconds, string caller);
 
+    [LoggerMessage(2298, LogLevel.Information, "Stopped draining, as requested by {Caller}.")]
+    public static partial void DrainEnded(this ILogger logger, string caller);
+
     [LoggerMessage(2295, LogLevel.Information, "Enabled authentication with the configured root password.")]
     public static partial void AuthBootstrapped(this ILogger logger);
 

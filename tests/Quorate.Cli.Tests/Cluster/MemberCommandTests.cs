@@ -133,6 +133,20 @@ public sealed class MemberCommandTests
             FakeCluster.Changes(node));
     }
 
+    [Fact]
+    public async Task Remove_ends_the_drain_if_the_removal_fails()
+    {
+        const string Drain = "/members/00000000000000b2/drain";
+        await using var node = await FakeCluster.StartAsync(
+            ($"POST {Drain}", 200, ""), ($"DELETE {Drain}", 200, ""),
+            ("DELETE /members/n2", 409, FakeCluster.Refusal("conflict", "would_lose_quorum", "too few voters")));
+
+        var run = await TestRun.OfAsync(["member", "remove", "n2", "--drain", "5ms", "--endpoints", node.Endpoint]);
+
+        Assert.Contains("too few voters", run.Error);
+        Assert.Equal($"DELETE {Drain}?timeout=5000ms", FakeCluster.Changes(node)[^1]);
+    }
+
     [Theory]
     [InlineData("added to",
         "add", "n3", "--no-wait", "--peer-urls", Url)]

@@ -1,4 +1,5 @@
 using System.Net;
+using Quorate.Node;
 using Quorate.Raft;
 
 namespace Quorate.Server.Tests.Http;
@@ -20,6 +21,10 @@ public sealed class DrainTests
         Assert.Equal(HttpStatusCode.OK, (await api.GetAsync("/health")).Status);
         Assert.Equal(HttpStatusCode.OK, (await api.PostAsync("/key", """{"a":"1"}""")).Status);
 
+        await api.SendAsync(HttpMethod.Delete, "/members/n1/drain");
+        Assert.Equal(HttpStatusCode.OK, (await api.GetAsync("/readyz")).Status);
+
+        await api.PostAsync("/members/n1/drain?duration=1h", "");
         await api.PostAsync("/members/n1/drain?duration=1ms", "");
         await Wait.UntilAsync(async () => (await api.GetAsync("/readyz")).Status == HttpStatusCode.OK);
     }
@@ -35,6 +40,23 @@ public sealed class DrainTests
 
         Assert.Equal(HttpStatusCode.TemporaryRedirect, response.Status);
         Assert.Equal("http://127.0.0.1:22379/members/n2/drain?duration=1h", response.Header("Location"));
+        Assert.Equal(HttpStatusCode.OK, (await api.GetAsync("/readyz")).Status);
+    }
+
+    [Fact]
+    public async Task Member_that_the_quorum_needs_does_not_drain()
+    {
+        await using var api = await ApiUnderTest.StartAsync();
+        var (status, dead) = (api.Member.Status, new MemberInfo(new NodeId(0xc3), "n3", ["http://127.0.0.1:32380"]));
+        api.Member.Status = status with
+        {
+            Members = [.. status.Members, dead],
+            Away = [new PeerAway(dead.Id, Refused: null, IsByPeer: false)],
+        };
+
+        var response = await api.PostAsync("/members/n1/drain?duration=1h", "");
+
+        Assert.Contains("only 1 of 2 voters would be connected", response.Message);
         Assert.Equal(HttpStatusCode.OK, (await api.GetAsync("/readyz")).Status);
     }
 

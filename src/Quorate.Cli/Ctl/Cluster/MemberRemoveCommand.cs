@@ -6,6 +6,7 @@ using Quorate.Cli.Platform;
 using Quorate.Cli.Terminal;
 using Quorate.Cli.Text;
 using Quorate.Client;
+using Quorate.Client.Admin;
 using Shared;
 
 namespace Quorate.Cli.Ctl.Cluster;
@@ -31,14 +32,24 @@ internal static class MemberRemoveCommand
         options.AddTo(command);
         ClientCommand.SetBody(command, options, context, async (parsed, call, cancellationToken) =>
         {
-            var target = parsed.GetRequiredValue(named);
-            if (parsed.GetValue(drain) > TimeSpan.Zero)
+            var (target, duration) = (parsed.GetRequiredValue(named), parsed.GetValue(drain));
+            var draining = duration > TimeSpan.Zero
+                ? await TryBeginDrainAsync(call, target, duration, cancellationToken)
+                : null;
+            MemberChange response;
+            try
             {
-                await DrainAsync(call, target, parsed.GetValue(drain), cancellationToken);
+                await WaitForDrainAsync(context, draining, duration, cancellationToken);
+                response = await call.ChangeMembersAsync(
+                    admin => admin.RemoveMemberAsync(target, parsed.GetValue(force), cancellationToken),
+                    cancellationToken);
+            }
+            catch (Exception e) when (draining is not null && e is (QuorateException or OperationCanceledException))
+            {
+                await TryDrainAsync(call, draining, TimeSpan.Zero, "cannot end the drain of", CancellationToken.None);
+                throw;
             }
 
-            var response = await call.ChangeMembersAsync(
-                admin => admin.RemoveMemberAsync(target, parsed.GetValue(force), cancellationToken), cancellationToken);
             await MemberPrinter.PrintDoneAsync(call, response, "removed from", cancellationToken);
             return ExitCodes.Ok;
         });
@@ -56,32 +67,43 @@ internal static class MemberRemoveCommand
         return duration;
     }
 
-    // A member that is down cannot drain, and must still be removable. So a failure is only a warning.
-    private static async Task DrainAsync(
-        ClientCall call, string target, TimeSpan duration, CancellationToken cancellationToken)
-    {
-        if ((await call.ListMembersAsync(cancellationToken)).FindNamed(target) is not { } member)
-        {
-            return;
-        }
+    // Returns the member if it is draining.
+    private static async Task<MemberDetails?> TryBeginDrainAsync(
+        ClientCall call, string target, TimeSpan duration, CancellationToken cancellationToken) =>
+        (await call.ListMembersAsync(cancellationToken)).FindNamed(target) is { } member
+        && await TryDrainAsync(call, member, duration + RemovalTime, "cannot drain", cancellationToken)
+            ? member
+            : null;
 
+    private static async Task WaitForDrainAsync(
+        CliContext context, MemberDetails? draining, TimeSpan duration, CancellationToken cancellationToken)
+    {
+        if (draining is not null)
+        {
+            using var display = ProgressDisplay.Start(context, $"Draining {TerminalText.Escape(draining.DisplayName)}");
+            await Task.Delay(duration, cancellationToken);
+        }
+    }
+
+    // A member that is down cannot drain, and must still be removable. So a failure is only a warning.
+    private static async Task<bool> TryDrainAsync(
+        ClientCall call, MemberDetails member, TimeSpan duration, string failure, CancellationToken cancellationToken)
+    {
         try
         {
             // By id, because the member's client URL may lead to a namesake in another cluster.
-            await call.Client.Admin.DrainMemberAsync(member.Id, duration + RemovalTime, cancellationToken);
+            await call.Client.Admin.DrainMemberAsync(member.Id, duration, cancellationToken);
+            return true;
         }
         catch (QuorateException e)
         {
             if (!call.Context.ErrorsAreJson)
             {
-                call.Context.Error.WriteLine(
-                    TerminalText.Escape($"warning: cannot drain {member.DisplayName}: {e.Message}"));
+                var warning = $"warning: {failure} {member.DisplayName}: {e.Message}";
+                call.Context.Error.WriteLine(TerminalText.Escape(warning));
             }
 
-            return;
+            return false;
         }
-
-        using var display = ProgressDisplay.Start(call.Context, $"Draining {TerminalText.Escape(member.DisplayName)}");
-        await Task.Delay(duration, cancellationToken);
     }
 }

@@ -60,8 +60,9 @@ internal sealed class RouteTable
             [to.Timed("POST", Op.MemberChange, to.Members.PromoteAsync)]),
         ("members", "/members/*/replace", NamedMember, to =>
             [to.Timed("POST", Op.MemberChange, to.Members.ReplaceAsync)]),
-        ("members", "/members/*/drain", NamedMember, to =>
-            [new("POST", Op.NodeControl, to.Cluster.Timed(to.Drain.PostAsync, [DrainEndpoint.Duration]))]),
+        ("members", "/members/*/drain", NamedMember, to => [
+            new("POST", Op.NodeControl, to.Cluster.Timed(to.Drain.BeginAsync, [DrainEndpoint.Duration])),
+            to.Timed("DELETE", Op.NodeControl, to.Drain.EndAsync)]),
         ("leader", "/leader", null, to => [to.Timed("GET", Op.MemberList, to.Leader.GetAsync),
             to.Timed("POST", Op.MoveLeader, to.Leader.TransferAsync)]),
         ("stepdown", "/leader/step-down", null, to => [to.Timed("POST", Op.MoveLeader, to.Leader.StepDownAsync)]),

@@ -26,6 +26,23 @@ internal sealed class Drain(IHostedMember member, Authorizer auth, TimeProvider 
         }
     }
 
+    /// <summary>Ends the drain, if there is one. Returns null, or the error.</summary>
+    public async ValueTask<Failure?> EndAsync(CallOptions options)
+    {
+        if (await auth.AuthorizeAsync(options.Caller, Access.Admin, options.CallerGone) is { } denial)
+        {
+            return denial;
+        }
+
+        lock (_gate)
+        {
+            _end = null;
+        }
+
+        logger.DrainEnded($"{options.Caller}");
+        return null;
+    }
+
     /// <summary>Begins a drain, in place of any earlier one. Returns null, or the error.</summary>
     public async ValueTask<Failure?> BeginAsync(TimeSpan duration, CallOptions options)
     {
@@ -39,6 +56,12 @@ internal sealed class Drain(IHostedMember member, Authorizer auth, TimeProvider 
         {
             return Failures.Of(ChangeOutcome.NotDone(
                 ChangeRefusal.LastVoter, "the last voter cannot drain, because no other member would be ready"));
+        }
+
+        // A member that cannot be removed is needed, so it must stay in the load balancer.
+        if (ReconfigRules.CheckRemoval(member.Status, raft.Self) is { } unsafeRemoval)
+        {
+            return unsafeRemoval;
         }
 
         lock (_gate)
