@@ -83,12 +83,16 @@ internal sealed class Caller(EndpointPool endpoints, LeaderFinder leader, Quorat
         var endpoint = endpoints.Current;
         var refreshes = 0;
         RetryPolicy? retries = null;
+
+        // An edit (such as a revert) has a request id, by which the server detects a retry as it would by a write id.
+        var isEdit = what is Protocol.V1.EditOptions;
         while (true)
         {
             ICallFault fault;
             var session = logsIn ? endpoint.Session : null;
             Login? login = null;
             var isSent = false;
+            var isUnrepeatable = false;
             var isInDoubt = retries is { IsInDoubt: true };
             var headers = observed?.BeginAttempt(endpoint, _defaultHeaders) ?? _defaultHeaders;
             endpoint.Detector?.OnCallStarted();
@@ -104,6 +108,12 @@ internal sealed class Caller(EndpointPool endpoints, LeaderFinder leader, Quorat
                 if (write is not null)
                 {
                     limits = await write.PrepareAsync(endpoint, limits, isInDoubt).ConfigureAwait(false);
+                }
+
+                isUnrepeatable = !isIdempotent && !isEdit && write is not { HasId: true };
+                if (isUnrepeatable)
+                {
+                    endpoint.Detector?.OnUnrepeatableWriteSent();
                 }
 
                 isSent = true;
@@ -148,12 +158,9 @@ internal sealed class Caller(EndpointPool endpoints, LeaderFinder leader, Quorat
             }
             finally
             {
-                endpoint.Detector?.OnCallEnded();
+                endpoint.Detector?.OnCallEnded(isUnrepeatable);
             }
 
-            // An edit (such as a revert) has a request id, by which the server detects a retry as it would by a write
-            // id.
-            var isEdit = what is Protocol.V1.EditOptions;
             retries ??= new RetryPolicy(endpoints, options, isIdempotent, startedAt)
             {
                 IsRecomputedPerAttempt = isEdit,

@@ -145,17 +145,17 @@ internal sealed class ReconnectingChannel : CallInvoker, IDisposable
         connection.Channel.Dispose();
     }
 
-    /// <summary>Closes the sockets of all connections except one, which fails their calls as a reset would.</summary>
-    public void Abort(Connection? except = null)
+    /// <summary>The sockets of all connections, or of all except one.</summary>
+    public OpenSockets[] FindSockets(Connection? except = null)
     {
-        Connection[] aborted;
         lock (_gate)
         {
-            aborted = [.. _others.Append(_current).Where(connection => connection != except)];
+            return [.. _others.Append(_current).Where(one => one != except).Select(static one => one.Route.Sockets)];
         }
-
-        Array.ForEach(aborted, static connection => connection.Route.Sockets.Abort());
     }
+
+    /// <summary>Closes the sockets of all connections, which fails their calls as a reset would.</summary>
+    public void Abort() => Array.ForEach(FindSockets(), static sockets => sockets.Abort());
 
     /// <summary>Closes all connections, which cancels their calls.</summary>
     public void Dispose()

@@ -29,6 +29,7 @@ internal sealed class StallDetector(
     private readonly ReconnectSchedule _spareSchedule = new(TimeProvider.System) { IntervalMin = SpareIntervalMin };
     private readonly CancellationToken _closed = endpoints.Closed;
     private int _calls;
+    private int _unrepeatableWrites;
     private int _stalls;
     private int _failovers;
     private bool _isWatching;
@@ -50,6 +51,8 @@ internal sealed class StallDetector(
 
     private bool HasCalls => Volatile.Read(ref _calls) > 0 && !_closed.IsCancellationRequested;
 
+    private bool HasUnrepeatableWrites => HasCalls && Volatile.Read(ref _unrepeatableWrites) > 0;
+
     private long ReadAt => Math.Max(channel.Sockets.ReadAt, IsForRenewals ? 0 : endpoint.HttpReadAt);
 
     public void OnCallStarted()
@@ -61,7 +64,17 @@ internal sealed class StallDetector(
         }
     }
 
-    public void OnCallEnded() => Interlocked.Decrement(ref _calls);
+    /// <summary>Records that a call is a write without an id, which cannot be retried.</summary>
+    public void OnUnrepeatableWriteSent() => Interlocked.Increment(ref _unrepeatableWrites);
+
+    public void OnCallEnded(bool wasUnrepeatableWrite = false)
+    {
+        Interlocked.Decrement(ref _calls);
+        if (wasUnrepeatableWrite)
+        {
+            Interlocked.Decrement(ref _unrepeatableWrites);
+        }
+    }
 
     // Only the task that sets _isWatching runs this loop. It checks for calls after clearing the flag, because a call
     // that started just before then has not started a loop of its own.
@@ -156,11 +169,23 @@ internal sealed class StallDetector(
         if (isAnotherMember && !IsForRenewals)
         {
             _ = AvoidUntilRecoveredAsync();
-            channel.Abort(except: spare.Connection);
+            _ = AbortAfterWritesAsync(channel.FindSockets(except: spare.Connection));
         }
 
         Interlocked.Increment(ref _failovers);
         endpoints.Logger.ConnectionStalled(endpoint.Name);
+    }
+
+    // The member may resume in time to complete a write that cannot be retried, so that write keeps its whole timeout.
+    private async Task AbortAfterWritesAsync(OpenSockets[] silent)
+    {
+        var startedAt = Stopwatch.GetTimestamp();
+        while (HasUnrepeatableWrites && Stopwatch.GetElapsedTime(startedAt) < options.CallTimeout)
+        {
+            await Task.Delay(Tick, _closed).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+
+        Array.ForEach(silent, static sockets => sockets.Abort());
     }
 
     private static bool AreDifferent(ulong memberId, ulong otherId) =>

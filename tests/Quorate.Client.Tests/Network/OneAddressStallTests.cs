@@ -86,16 +86,18 @@ public sealed class OneAddressStallTests : IClassFixture<ThreeNodes>, IDisposabl
         await client.Admin.GetStatusAsync();
     }
 
-    [Fact]
-    public async Task Write_is_not_interrupted_if_a_new_connection_reaches_the_same_member()
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    public async Task Write_without_an_id_is_not_interrupted_whichever_member_a_new_connection_reaches(int member)
     {
-        _service.Target = _nodes.Cluster.Nodes[0];
+        _service.Target = _nodes.Cluster.Nodes[member];
         await using var client = new QuorateClient(Options);
         await client.ConnectAsync();
         _frozen.IsCut = true;
 
         // This write has no id, so closing its connection would leave its outcome unknown.
-        var write = client.Auth.AddRoleAsync("busy");
+        var write = client.Auth.AddRoleAsync($"busy{member}");
         await Wait.UntilAsync(() => _log.Records.Any(static one => one.Id == ConnectionStalled));
         _frozen.IsCut = false;
 
