@@ -209,10 +209,15 @@ internal sealed class ClientCall : IAsyncDisposable
             var fault = e.Details is null ? await DiagnoseAsync(e, cancellationToken) : e;
             throw fault is { Reason: QuorateErrorReason.Unreachable, Details.Retryable: true }
                 && SuggestsEndpoints && Options.Endpoints.Contains(fault.Endpoint)
-                ? fault.WithMessage(fault.Message + RejectionAdvice.NoNode)
+                ? fault.WithMessage(fault.Message + AdviceFor(fault))
                 : fault;
         }
     }
+
+    private static string AdviceFor(QuorateException unreachable) =>
+        unreachable.Message.Contains("TLS handshake timed out", StringComparison.Ordinal)
+            ? RejectionAdvice.SlowHandshake
+            : RejectionAdvice.NoNode;
 
     // Probes the endpoint over HTTP to get a more specific error. Unlike a gRPC error, the HTTP response shows whether
     // the port is a client port and whether the node belongs to a cluster.

@@ -15,6 +15,10 @@ internal static class RejectionAdvice
         "; use --endpoints to reach another member (the default port is 2379, or 11000 in raftdb's flag style), or "
         + "restart this one. If you have no cluster yet, see `quorate dev --help`";
 
+    /// <summary>For a node that accepted the connection, but did not complete the TLS handshake in time.</summary>
+    public const string SlowHandshake =
+        "; if the member or the network is slow, raise --dial-timeout, or else use --endpoints to reach another member";
+
     /// <summary>Appended when the client withheld the credentials, so that advice to log in would mislead.</summary>
     public const string ListEndpoint = "; list it in --endpoints to send them anyway";
 

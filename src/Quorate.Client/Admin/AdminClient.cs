@@ -71,7 +71,7 @@ internal sealed class AdminClient(HttpCalls http, QuorateClientOptions options) 
         AdminRequest request = duration == TimeSpan.Zero
             ? new(HttpMethod.Delete, path)
             : new(HttpMethod.Post, $"{path}&duration={(long)Math.Ceiling(duration.TotalMilliseconds)}ms");
-        return SendAsync(request, static response => response.Header, cancellationToken);
+        return SendAsync(request with { ServedBy = "that member" }, static done => done.Header, cancellationToken);
     }
 
     public Task<MemberChange> PromoteMemberAsync(string nameOrId, CancellationToken cancellationToken = default) =>

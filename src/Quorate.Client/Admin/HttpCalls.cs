@@ -14,6 +14,9 @@ internal sealed record AdminRequest(HttpMethod Method, string Path, string? Json
 {
     public bool FollowsRedirect { get; init; } = true;
 
+    /// <summary>The node that other nodes redirect this request to, for error messages.</summary>
+    public string ServedBy { get; init; } = "the leader";
+
     public bool IsRead => Method == HttpMethod.Get;
 
     public bool HasServerTimeout => Path.Contains("?timeout=", StringComparison.Ordinal);
@@ -133,7 +136,7 @@ internal sealed class HttpCalls(Caller caller, QuorateClientOptions options)
             }
             catch (HttpFault fault) when (redirects > 0 && fault.IsNotDone)
             {
-                throw fault.AfterRedirect(first.Name, endpoint.Name);
+                throw fault.AfterRedirect(first.Name, endpoint.Name, request.ServedBy);
             }
 
             using (message)
@@ -147,7 +150,8 @@ internal sealed class HttpCalls(Caller caller, QuorateClientOptions options)
                 if (!request.FollowsRedirect || redirects == RedirectsMax)
                 {
                     throw new HttpFault(
-                        QuorateErrorReason.Refused, $"{endpoint.Name} is not the leader and redirects to {leader}",
+                        QuorateErrorReason.Refused,
+                        $"{endpoint.Name} is not {request.ServedBy} and redirects to {leader}",
                         new ErrorDetails("not_leader"));
                 }
 
@@ -156,7 +160,8 @@ internal sealed class HttpCalls(Caller caller, QuorateClientOptions options)
                 {
                     throw new HttpFault(
                         QuorateErrorReason.Refused,
-                        $"{endpoint.Name} redirects to {leader}, which {objection}; connect to the leader directly",
+                        $"{endpoint.Name} redirects to {leader}, which {objection}; "
+                        + $"connect to {request.ServedBy} directly",
                         new ErrorDetails("unsafe_redirect"));
                 }
 

@@ -83,8 +83,8 @@ internal sealed class HttpFault(
     }
 
     /// <summary>Returns this connection failure with a message that mentions the redirect that led to it.</summary>
-    public HttpFault AfterRedirect(string from, string to) =>
-        new(reason, $"{from} redirected to the leader; {Message}", details, InnerException)
+    public HttpFault AfterRedirect(string from, string to, string role) =>
+        new(reason, $"{from} redirected to {role}; {Message}", details, InnerException)
         {
             IsTransient = true,
             RedirectTarget = to,

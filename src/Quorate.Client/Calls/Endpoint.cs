@@ -234,7 +234,15 @@ internal sealed class Endpoint : IDisposable
         public Route Route { get; } = new();
 
         public ReconnectingChannel Connect(Traffic traffic) => new(
-            route => Connections.ForGrpc(Address, Options, traffic, route), Route,
-            reason => Logger.Reconnecting(Name, reason));
+            route => Connections.ForGrpc(Address, Options, traffic, route), Route, OnReconnecting);
+
+        // A learned address is probed at every sync even if it gets no calls, and the sync logs its problems.
+        private void OnReconnecting(QuorateErrorReason reason)
+        {
+            if (Options.RequiredClusterId is null)
+            {
+                Logger.Reconnecting(Name, reason);
+            }
+        }
     }
 }

@@ -174,10 +174,10 @@ internal static partial class ServerLog
 
     [LoggerMessage(
         2297, LogLevel.Information,
-        "Draining, as requested by {Caller}: this member keeps serving, but /readyz fails for {Seconds} s.")]
+        "Draining because of {Caller}: this member keeps serving, but /readyz fails for {Seconds} s.")]
     public static partial void Draining(this ILogger logger, double seconds, string caller);
 
-    [LoggerMessage(2298, LogLevel.Information, "Stopped draining, as requested by {Caller}.")]
+    [LoggerMessage(2298, LogLevel.Information, "Stopped draining because of {Caller}.")]
     public static partial void DrainEnded(this ILogger logger, string caller);
 
     [LoggerMessage(2295, LogLevel.Information, "Enabled authentication with the configured root password.")]

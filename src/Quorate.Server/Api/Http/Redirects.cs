@@ -8,12 +8,12 @@ namespace Quorate.Server.Api.Http;
 internal sealed class Redirects(ClusterCalls cluster, Responder responder)
 {
     /// <summary>Redirects to the leader, or sends an error if there is none.</summary>
-    public Task ToLeaderAsync(HttpContext http) =>
-        RedirectAsync(http, cluster.FindLeaderUrl(http.Request.Scheme, http.Request.PathBase));
+    public Task ToLeaderAsync(HttpContext http) => RedirectAsync(
+        http, cluster.FindLeaderUrl(http.Request.Scheme, http.Request.PathBase), "this node is not the leader");
 
     /// <summary>Redirects to a member, or sends an error if its client URL is unknown.</summary>
-    public Task ToMemberAsync(HttpContext http, MemberInfo member) =>
-        RedirectAsync(http, cluster.FindUrl(member, http.Request.Scheme, http.Request.PathBase));
+    public Task ToMemberAsync(HttpContext http, MemberInfo member) => RedirectAsync(
+        http, cluster.FindUrl(member, http.Request.Scheme, http.Request.PathBase), "this node is another member");
 
     /// <summary>
     /// Sends an error response. For a <c>NoSpace</c> error, a follower redirects the client to the leader instead.
@@ -38,7 +38,7 @@ internal sealed class Redirects(ClusterCalls cluster, Responder responder)
         return true;
     }
 
-    private Task RedirectAsync(HttpContext http, Outcome<string> target)
+    private Task RedirectAsync(HttpContext http, Outcome<string> target, string reason)
     {
         if (!target.TryGet(out var url, out var rejected))
         {
@@ -46,6 +46,6 @@ internal sealed class Redirects(ClusterCalls cluster, Responder responder)
         }
 
         responder.StampMember(http.Response, cluster.Raft);
-        return responder.RedirectAsync(http.Response, url + RawTarget.PathAndQuery(http));
+        return responder.RedirectAsync(http.Response, url + RawTarget.PathAndQuery(http), reason);
     }
 }

@@ -134,13 +134,12 @@ internal sealed class Responder(ClusterCalls cluster)
     public Task SendTextAsync(HttpResponse response, string text) =>
         WriteAsync(response, System.Text.Encoding.UTF8.GetBytes(text), Text);
 
-    /// <summary>Sends a 307 redirect to the leader. Without a body, it would look like a success in curl.</summary>
-    public Task RedirectAsync(HttpResponse response, string location)
+    /// <summary>Sends a 307 redirect with its reason. Without a body, it would look like a success in curl.</summary>
+    public Task RedirectAsync(HttpResponse response, string location, string reason)
     {
         response.StatusCode = StatusCodes.Status307TemporaryRedirect;
         response.Headers[HeaderNames.Location] = location;
-        return SendTextAsync(
-            response, "Nothing was done: this node is not the leader. Follow the redirect (with curl, add -L).\n");
+        return SendTextAsync(response, $"Nothing was done: {reason}. Follow the redirect (with curl, add -L).\n");
     }
 
     /// <summary>Sends a service layer failure as an error response.</summary>
