@@ -31,6 +31,10 @@ internal sealed class SegmentMaker : IDisposable
     private int _zeroed;
     private bool _isAllocationFailing;
 
+    // The size of linkable segments, or null for the usual size; and the first id after the last request for them.
+    private int? _linkableBytes;
+    private ulong _firstLinkable;
+
     public SegmentMaker(
         WalOptions options, IFileSystem files, string directory, LogIdentity identity, LogSegments segments,
         FactList facts, IReadOnlyList<WalSegment> prepared, ulong nextId)
@@ -70,12 +74,6 @@ internal sealed class SegmentMaker : IDisposable
     /// </summary>
     public ulong? LinkWantedAt { get; set; }
 
-    /// <summary>The size of linkable segments; null for the usual size. Background thread only.</summary>
-    public int? LinkableBytes { get; set; }
-
-    /// <summary>Whether a request for linkable segments is likely to be met. Background thread only.</summary>
-    public bool CanMakeLinkable => GrowthBytesMax is null && !_isAllocationFailing && !NoSpace;
-
     /// <summary>The id of the next segment to prepare. Background thread only.</summary>
     public ulong NextId => _nextId;
 
@@ -98,6 +96,22 @@ internal sealed class SegmentMaker : IDisposable
     }
 
     private string TempPath => PathOf(_nextId) + AtomicFile.TempExtension;
+
+    /// <summary>
+    /// Requests that the next few segments be linkable, and have this size. The log leaves the existing ones early, and
+    /// they are recycled as usual. Background thread only.
+    /// </summary>
+    public void RequestLinkable(int segmentBytes)
+    {
+        _linkableBytes = segmentBytes;
+        LinkWantedAt = _nextId - 1;
+        var canAllocate = GrowthBytesMax is null && !_isAllocationFailing && !NoSpace;
+        Volatile.Write(ref _firstLinkable, canAllocate ? _nextId : 0);
+    }
+
+    /// <summary>Whether a segment predates <see cref="RequestLinkable"/>, so that its values would be copied.</summary>
+    public bool DelaysLinking(WalSegment segment) =>
+        !segment.IsLinkable && segment.Id < Volatile.Read(ref _firstLinkable);
 
     public WalSegment[] ListPrepared()
     {
@@ -284,7 +298,7 @@ internal sealed class SegmentMaker : IDisposable
         // segments are not zero-filled first, which makes small writes slower to sync. So each request applies only to
         // the next SegmentsAhead + 2 segments.
         var wantsLinkable = _nextId <= LinkWantedAt + (uint)_options.SegmentsAhead + 2 && GrowthBytesMax is null;
-        var linkableBytes = LinkableBytes is { } usual ? LengthOfNext(usual) : bytes;
+        var linkableBytes = _linkableBytes is { } usual ? LengthOfNext(usual) : bytes;
         if (wantsLinkable && TryAllocate(linkableBytes))
         {
             var id = _nextId;

@@ -33,7 +33,6 @@ public sealed class Wal : IDisposable
     private bool _isFallbackReported;
     private long _writtenBytes;
     private ulong _writtenFrame;
-    private ulong _firstLinkable;
 
     private Wal(RecoveredLog log, SegmentMaker maker, FactList facts, LogSegments segments, LogIdentity identity)
     {
@@ -96,14 +95,11 @@ public sealed class Wal : IDisposable
 
     // Whether to move to the next WAL segment before the current one is full. It must hold at least one frame first.
     private bool LeavesSegmentEarly =>
-        (MustEraseSegment || DelaysLinking) && _position > _segment.FirstFrame && _maker.HasPrepared;
+        (MustEraseSegment || _maker.DelaysLinking(_segment)) && _position > _segment.FirstFrame && _maker.HasPrepared;
 
     // See BeginErasing. This also applies to segments that were only preallocated when erasing began, because they may
     // be recycled files that still hold old data.
     private bool MustEraseSegment => _segment.Id < _segments.FirstClean;
-
-    // Whether the segment was created before RequestLinkable, so that the large values in it would be written twice.
-    private bool DelaysLinking => !_segment.IsLinkable && _segment.Id < Volatile.Read(ref _firstLinkable);
 
     /// <summary>
     /// The most bytes of records that the next frame should have. A frame that does not fit ends its segment, and a
@@ -318,19 +314,8 @@ public sealed class Wal : IDisposable
         }
     }
 
-    /// <summary>
-    /// Requests that the next few segments be linkable, and have this size. The log leaves the existing ones early, and
-    /// they are recycled as usual. Background thread only.
-    /// </summary>
-    internal void RequestLinkable(int segmentBytes)
-    {
-        lock (_segments.Gate)
-        {
-            _maker.LinkableBytes = segmentBytes;
-            _maker.LinkWantedAt = _maker.NextId - 1;
-            Volatile.Write(ref _firstLinkable, _maker.CanMakeLinkable ? _maker.NextId : 0);
-        }
-    }
+    /// <inheritdoc cref="SegmentMaker.RequestLinkable"/>
+    internal void RequestLinkable(int segmentBytes) => _maker.RequestLinkable(segmentBytes);
 
     /// <summary>
     /// Limits the WAL's disk space; see <see cref="SegmentMaker.GrowthBytesMax"/>. Background thread only.
