@@ -147,6 +147,21 @@ public sealed class MemberCommandTests
         Assert.Equal($"DELETE {Drain}?timeout=5000ms", FakeCluster.Changes(node)[^1]);
     }
 
+    [Fact]
+    public async Task Ctrl_C_ends_the_drain_and_removes_nothing()
+    {
+        const string Drain = "/members/00000000000000b2/drain";
+        await using var node = await FakeCluster.StartAsync(($"POST {Drain}", 200, ""), ($"DELETE {Drain}", 200, ""));
+        using var command = LongRun.StartAt(node.Endpoint, ["member", "remove", "n2", "--drain", "20m"]);
+        await Wait.UntilAsync(() => FakeCluster.Changes(node).Length > 0);
+
+        var run = await command.StopAsync();
+
+        Assert.Equal(1, run.ExitCode);
+        Assert.Contains("interrupted; n2 was not removed", run.Error);
+        Assert.Equal([$"DELETE {Drain}?timeout=5000ms"], FakeCluster.Changes(node)[1..]);
+    }
+
     [Theory]
     [InlineData("added to",
         "add", "n3", "--no-wait", "--peer-urls", Url)]

@@ -44,7 +44,7 @@ internal static class MemberRemoveCommand
                     admin => admin.RemoveMemberAsync(target, parsed.GetValue(force), cancellationToken),
                     cancellationToken);
             }
-            catch (Exception e) when (draining is not null && e is (QuorateException or OperationCanceledException))
+            catch (Exception e) when (draining is not null && e is (QuorateException or CommandException))
             {
                 await TryDrainAsync(call, draining, TimeSpan.Zero, "cannot end the drain of", CancellationToken.None);
                 throw;
@@ -78,10 +78,17 @@ internal static class MemberRemoveCommand
     private static async Task WaitForDrainAsync(
         CliContext context, MemberDetails? draining, TimeSpan duration, CancellationToken cancellationToken)
     {
-        if (draining is not null)
+        if (draining is null)
         {
-            using var display = ProgressDisplay.Start(context, $"Draining {TerminalText.Escape(draining.DisplayName)}");
-            await Task.Delay(duration, cancellationToken);
+            return;
+        }
+
+        using var interruption = new Interruption(context, cancellationToken);
+        using var display = ProgressDisplay.Start(context, $"Draining {TerminalText.Escape(draining.DisplayName)}");
+        await Task.Delay(duration, interruption.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (interruption.HasCome)
+        {
+            throw new CommandException($"interrupted; {draining.DisplayName} was not removed");
         }
     }
 
