@@ -7,6 +7,7 @@ using Quorate.Cli.Ctl.Checks;
 using Quorate.Cli.Ctl.Cluster;
 using Quorate.Cli.Ctl.Completion;
 using Quorate.Cli.Ctl.Dumps;
+using Quorate.Cli.Ctl.Exec;
 using Quorate.Cli.Ctl.History;
 using Quorate.Cli.Ctl.Keys;
 using Quorate.Cli.Ctl.Leases;
@@ -115,8 +116,10 @@ internal static class QuorateCommand
             PurgeHistoryCommand.Create(context, ConfirmationPrompt.At(context)),
             ImportCommand.Create(context),
             ExportCommand.Create(context),
+            ExecCommand.Create(context),
             LeaseCommand.Create(context),
             LockCommand.Create(context),
+            LocksCommand.Create(context),
             ElectCommand.Create(context),
             CompactCommand.Create(context),
             PolicyCommand.Create(context),

@@ -1,5 +1,6 @@
 using Medallion.Threading;
 using Quorate.Client;
+using Shared;
 
 namespace Quorate.DistributedLock;
 
@@ -11,7 +12,7 @@ public sealed class QuorateDistributedReaderWriterLock(
     string name, IQuorateClient client, QuorateDistributedLockOptions? options = null)
     : IDistributedUpgradeableReaderWriterLock
 {
-    private readonly LockQueue _queue = new("_rwlocks/", name, client, options);
+    private readonly LockQueue _queue = new(LockFolders.ReaderWriterLocks, name, client, options);
 
     /// <inheritdoc/>
     public string Name => name;

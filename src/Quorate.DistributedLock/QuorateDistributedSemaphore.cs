@@ -1,5 +1,6 @@
 using Medallion.Threading;
 using Quorate.Client;
+using Shared;
 
 namespace Quorate.DistributedLock;
 
@@ -12,7 +13,7 @@ public sealed class QuorateDistributedSemaphore(
     string name, int maxCount, IQuorateClient client, QuorateDistributedLockOptions? options = null)
     : IDistributedSemaphore
 {
-    private readonly LockQueue _queue = new("_semaphores/", name, client, options);
+    private readonly LockQueue _queue = new(LockFolders.Semaphores, name, client, options);
     private readonly LockMode _mode = maxCount > 0
         ? LockMode.Counted(maxCount)
         : throw new ArgumentOutOfRangeException(nameof(maxCount), maxCount, "A semaphore needs at least one ticket.");

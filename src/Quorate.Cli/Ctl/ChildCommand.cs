@@ -1,5 +1,7 @@
 using System.ComponentModel;
 using System.Diagnostics;
+using System.Text;
+using System.Text.Unicode;
 using Quorate.Cli.Errors;
 using Quorate.Cli.Parsing;
 using Quorate.Cli.Platform;
@@ -7,8 +9,15 @@ using Quorate.Cli.Platform;
 namespace Quorate.Cli.Ctl;
 
 /// <summary>Runs a user's command as a child process that shares our output.</summary>
-internal static class ChildCommand
+/// <param name="words">The program and its arguments.</param>
+internal sealed class ChildCommand(IReadOnlyList<string> words)
 {
+    /// <summary>Why <see cref="ToVariable"/> returns null.</summary>
+    public const string VariableLimits = "binary, or larger than 127 KiB";
+
+    // Linux limits an environment variable to less than 128 KiB, including its name.
+    private const int VariableBytesMax = (128 * 1024) - 64;
+
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan WarningDelay = TimeSpan.FromSeconds(5);
 
@@ -16,21 +25,32 @@ internal static class ChildCommand
     private static readonly TimeSpan SignalDelay = TimeSpan.FromSeconds(1);
 
     /// <summary>
+    /// Whether this process exists to run the command, as in <c>lock</c> and <c>exec</c>. Only such a command inherits
+    /// our standard input.
+    /// </summary>
+    public bool IsMainJob { get; init; }
+
+    /// <summary>The standard input of any other command.</summary>
+    public ReadOnlyMemory<byte> Input { get; init; }
+
+    /// <summary>Returns the bytes as the text of an environment variable, or null if they cannot be one.</summary>
+    public static string? ToVariable(ReadOnlySpan<byte> bytes) =>
+        bytes.Length <= VariableBytesMax && Utf8.IsValid(bytes) && !bytes.Contains((byte)0)
+            ? Encoding.UTF8.GetString(bytes)
+            : null;
+
+    /// <summary>
     /// Runs the command and returns its exit code. On cancellation, signals all its processes and waits for their exit.
     /// Ctrl-C has already signaled them, so they may then clean up undisturbed until a second stop signal arrives.
     /// </summary>
     /// <param name="context">Receives a warning if that takes long.</param>
-    /// <param name="words">The program and its arguments.</param>
-    /// <param name="variables">Added to its environment, which is ours without secrets.</param>
-    /// <param name="isUnderLock">Whether it is the job of a lock. Only that inherits our standard input.</param>
+    /// <param name="variables">Added to its environment, which is ours without secrets. Null removes one.</param>
     /// <param name="stop">Asks the command to stop.</param>
     /// <param name="lost">Canceled if the command must stop even during its cleanup, because its lock is lost.</param>
     /// <exception cref="CommandException">It cannot be started.</exception>
-    public static async Task<int> RunAsync(
+    public async Task<int> RunAsync(
         CliContext context,
-        IReadOnlyList<string> words,
-        IEnumerable<(string Name, string Value)> variables,
-        bool isUnderLock,
+        IEnumerable<(string Name, string? Value)> variables,
         CancellationToken stop,
         CancellationToken lost = default)
     {
@@ -39,10 +59,10 @@ internal static class ChildCommand
         using var ctrlC = new CtrlCDetector();
         var startsAfterStop = stop.IsCancellationRequested;
         var id = $"{Guid.NewGuid():N}";
-        using var process = Start(words, variables.Append((JobProcesses.IdVariable, id)), hasInput: isUnderLock);
+        using var process = Start(variables.Append((JobProcesses.IdVariable, id)));
         var job = new JobProcesses(process, id);
         await process.WaitForExitAsync(stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        if (isUnderLock && job.Find().Count > 0)
+        if (IsMainJob && job.Find().Count > 0)
         {
             await Task.Delay(SignalDelay, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
@@ -58,22 +78,25 @@ internal static class ChildCommand
         bool IsUrgent() => lost.IsCancellationRequested || Volatile.Read(ref signalCount) > 1;
     }
 
-    private static Process Start(
-        IReadOnlyList<string> words, IEnumerable<(string Name, string Value)> variables, bool hasInput)
+    private Process Start(IEnumerable<(string Name, string? Value)> variables)
     {
-        var start = new ProcessStartInfo(words[0], words.Skip(1)) { RedirectStandardInput = !hasInput };
+        var start = new ProcessStartInfo(words[0], words.Skip(1)) { RedirectStandardInput = !IsMainJob };
         ClientVariables.RemoveSecrets(start.Environment);
         foreach (var (name, value) in variables)
         {
-            start.Environment[name] = value;
+            start.Environment.Remove(name);
+            if (value is not null)
+            {
+                start.Environment[name] = value;
+            }
         }
 
         try
         {
             var process = ProgramLauncher.Start(start);
-            if (!hasInput)
+            if (!IsMainJob)
             {
-                process.StandardInput.Close();
+                _ = WriteInputAsync(process.StandardInput.BaseStream);
             }
 
             return process;
@@ -81,6 +104,22 @@ internal static class ChildCommand
         catch (Exception e) when (e is Win32Exception or InvalidOperationException or IOException)
         {
             throw new CommandException($"cannot run '{words[0]}': {e.Message}");
+        }
+    }
+
+    // Nothing waits for this, because the command need not read its input.
+    private async Task WriteInputAsync(Stream pipe)
+    {
+        try
+        {
+            await using (pipe)
+            {
+                await pipe.WriteAsync(Input);
+            }
+        }
+        catch (Exception e) when (e is IOException or ObjectDisposedException or OperationCanceledException)
+        {
+            // The command has exited, or closed its input.
         }
     }
 

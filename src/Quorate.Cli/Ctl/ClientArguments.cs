@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Quorate.Cli.Ctl.Exec;
 using Quorate.Cli.Ctl.Keys;
 using Quorate.Server;
 
@@ -45,7 +46,11 @@ internal static class ClientArguments
 
         // Without a valid command, drop the preceding options, so that the error is about the command.
         string[] rest = path.Count == 0 ? args[at..] : [.. shared, .. args[at..]];
-        rest = command.Name == WatchCommand.Name ? WatchArguments.MarkCommand(rest) : rest;
+        if (command.Name is WatchCommand.Name or ExecCommand.Name)
+        {
+            rest = TrailingCommand.Mark(rest);
+        }
+
         var settled = command.Options.Any(IsShared) ? SettleSwitches(rest, command) : SpellSwitches(rest, command);
         return [.. path, .. settled.SelectMany(DetachEmptyValue)];
 

@@ -60,11 +60,16 @@ internal static class CommandExamples
         new("watch example/ --prefix --initial", "Print the current values first"),
         new("watch 'example/*' --match", "Watch a folder's keys, but not its subfolders"),
         new("watch example/color -- printenv QUORATE_WATCH_VALUE", "Run a command for each change"),
+        new(
+            "watch example/ --prefix --initial --settle 2s -- ./example.sh",
+            "Run a command at the start, and once for each burst of changes"),
         new("cp example/blue/ example/green/ --prefix --dry-run", "Preview copying a prefix"),
         new("mv example/color example/shade --dry-run", "Preview renaming a key"),
         new("import example.yaml --prefix example/ --dry-run", "Preview what a file would change"),
         new("export --prefix example/ --format yaml", "Print the keys under a prefix as YAML"),
         new("export --prefix example/ --like example.yaml", "Print them with the structure and types of a file"),
+        new("exec example/ -- printenv color", "Run a command with the key example/color as a variable"),
+        new("exec example/base/ example/prod/ --restart -- ./example-server", "Restart a server when a key changes"),
 
         new("history example/ --prefix --since 1h", "Show the last hour's changes under a prefix"),
         new("diff example/ --from 10m", "Show what has changed in the last ten minutes"),
@@ -79,6 +84,9 @@ internal static class CommandExamples
         new($"lease keep-alive {Lease} --once", "Renew a lease once"),
         new("lock example/job -- sleep 5", "Hold a lock while a command runs"),
         new("lock example/job --try -- date", "Skip the command if the lock is held"),
+        new("lock example/builds --limit 3 -- sleep 5", "Let at most three such commands run at once"),
+        new("locks", "Show who holds each lock, and how many callers are waiting"),
+        new("locks example/", "Show only the locks under a prefix"),
         new("elect example/primary host-a", "Campaign with the value host-a"),
         new("elect example/primary --listen", "Print each new leader"),
 

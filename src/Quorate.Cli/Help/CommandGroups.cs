@@ -6,9 +6,9 @@ internal static class CommandGroups
     public static IReadOnlyList<(string Title, string[] Names)> All { get; } =
     [
         ("Get started", ["dev", "serve", "shell", "learn"]),
-        ("Read and write keys", ["put", "get", "ls", "del", "txn", "watch", "cp", "mv", "import", "export"]),
+        ("Read and write keys", ["put", "get", "ls", "del", "txn", "watch", "cp", "mv", "import", "export", "exec"]),
         ("Review and undo changes", ["history", "diff", "revert", "purge-history"]),
-        ("Coordinate processes", ["lease", "lock", "elect"]),
+        ("Coordinate processes", ["lease", "lock", "locks", "elect"]),
         ("Monitor a cluster", ["status", "top", "endpoint", "alarm", "check"]),
         ("Manage a cluster", ["member", "leader", "move-leader", "policy", "compact", "defrag"]),
         ("Secure a cluster", ["cert", "auth", "user", "role"]),

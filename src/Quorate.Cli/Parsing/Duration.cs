@@ -20,6 +20,23 @@ internal static class Duration
     public static bool TryParse(string text, out TimeSpan duration) =>
         DurationText.TryParse(text, "s", out duration) && duration <= TimeoutMax;
 
+    /// <summary>An option whose value is a duration; null if it is not given.</summary>
+    public static Option<TimeSpan?> Option(string name, string description) => new(name)
+    {
+        Description = description,
+        HelpName = "DURATION",
+        CustomParser = result =>
+        {
+            var text = result.Tokens.Count > 0 ? result.Tokens[^1].Value : "";
+            if (!TryParse(text, out var duration))
+            {
+                result.AddError($"{name} '{text}' is not {Expected}");
+            }
+
+            return duration;
+        },
+    };
+
     /// <summary>An option whose value is a TTL in whole seconds; 0 if it is not given and has no default.</summary>
     public static Option<long> TtlOption(
         string name, string description, long defaultSeconds = 0, long maxSeconds = long.MaxValue) => new(name)

@@ -27,7 +27,7 @@ internal sealed class ReplCommands
             SharedKeyCommand.HistoryGroup(session),
             [
                 new WatchCommand(keys), new UnwatchCommand(), new LockCommand(keys), new UnlockCommand(keys),
-                SharedCommand.Lease(context),
+                SharedKeyCommand.Locks(session), SharedCommand.Lease(context),
             ],
             [
                 SharedCommand.Status(context), SharedCommand.Member(context),

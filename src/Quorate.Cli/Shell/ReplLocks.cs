@@ -1,4 +1,5 @@
 using Quorate.Cli.Ctl;
+using Quorate.Cli.Ctl.Locks;
 using Quorate.Cli.Errors;
 using Quorate.Cli.Parsing;
 using Quorate.Client;
@@ -31,8 +32,14 @@ internal sealed class ReplLocks(ClientCall call, ByteNotation notation, ReplNoti
             async client => waits
                 ? await client.Lock.AcquireAsync(name, options, cancellationToken)
                 : await client.Lock.TryAcquireAsync(name, options, cancellationToken),
-            cancellationToken)
-            ?? throw new CommandException($"another client holds {notation.WordOf(name)}; omit --try to wait");
+            cancellationToken);
+        if (held is null)
+        {
+            var oldest = await LockCaller.FindOldestAsync(call.Client, name, cancellationToken);
+            var holder = oldest?.DescribeAt(call.Context.Time.GetUtcNow());
+            throw new CommandException($"another client holds {notation.WordOf(name)}{holder}; omit --try to wait");
+        }
+
         _taken[name] = (held, held.Lost.Register(() => notices.Warn(() => WasLost(name))));
         return held;
     }

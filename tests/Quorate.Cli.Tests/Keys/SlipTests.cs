@@ -85,7 +85,7 @@ public sealed class SlipTests(RealNode node) : IClassFixture<RealNode>, IAsyncLi
     [InlineData("--prev-kv -- -r -- echo -n", "--prev-kv --run=echo --run=-n -- -r")]
     [InlineData("key -- echo -- -n", "key --run=echo --run=-- --run=-n")]
     public void Watch_accepts_a_key_with_a_dash_after_two_dashes(string typed, string parsed) =>
-        Assert.Equal(parsed, string.Join(' ', Ctl.Keys.WatchArguments.MarkCommand(typed.Split(' '))));
+        Assert.Equal(parsed, string.Join(' ', Ctl.TrailingCommand.Mark(typed.Split(' '))));
 
     [Theory]
     [InlineData("del app/color green", "two arguments are a range", "shop/name\n")]

@@ -37,12 +37,9 @@ internal static partial class DumpFormats
     public static bool HoldsSettings(this DumpFormat format) =>
         format is DumpFormat.Nested or DumpFormat.Yaml or DumpFormat.Env or DumpFormat.Properties;
 
-    /// <summary>
-    /// For a settings format, appends a slash to the key prefix, as the configuration provider does. A prefix that is
-    /// empty or ends in a slash or colon is unchanged.
-    /// </summary>
+    /// <summary>For a settings format, makes the key prefix a folder.</summary>
     public static byte[] CompletePrefix(this DumpFormat format, byte[] prefix) =>
-        !format.HoldsSettings() || prefix is [] or [.., (byte)'/' or (byte)':'] ? prefix : [.. prefix, (byte)'/'];
+        format.HoldsSettings() ? SettingNames.AsFolder(prefix) : prefix;
 
     public static DumpFormat? OfName(string name) => Path.GetExtension(name).ToLowerInvariant() switch
     {

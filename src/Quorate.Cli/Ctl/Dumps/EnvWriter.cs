@@ -16,6 +16,9 @@ internal sealed partial class EnvWriter(EnvDialect? dialect, ExportNotes notes)
     /// <summary>Whether a value that needs no quotes in any dialect is written without them.</summary>
     public bool OmitsQuotes { get; init; }
 
+    /// <summary>Whether a name has only the characters that most programs accept. A shell accepts fewer.</summary>
+    public static bool IsDottedName(string name) => DottedName().IsMatch(name);
+
     /// <param name="setting">The setting.</param>
     /// <param name="isNameKnown">Whether the program is known to accept its name.</param>
     /// <exception cref="CommandException">The dialect cannot express the name or the value.</exception>
@@ -108,7 +111,7 @@ internal sealed partial class EnvWriter(EnvDialect? dialect, ExportNotes notes)
         var isValid = dialect switch
         {
             EnvDialect.Docker or EnvDialect.Python => AnyName().IsMatch(name),
-            EnvDialect.Compose or EnvDialect.Node => DottedName().IsMatch(name),
+            EnvDialect.Compose or EnvDialect.Node => IsDottedName(name),
             _ => Variable().IsMatch(name),
         };
         if (!isValid)

@@ -76,13 +76,12 @@ internal sealed class SettingsWriter(DumpFormat format, DumpOptions options, Lik
         entries.ForEach(entry => file.Write(entry));
     }
 
-    // .NET's configuration treats a colon in a key like a slash, and reads "__" in a variable name as either.
     private List<ExportedSetting> Rename(List<ExportedSetting> settings, string separator)
     {
         var keys = new Dictionary<string, string>();
         return settings.ConvertAll(setting =>
         {
-            var name = (separator == "__" ? setting.Name.Replace(':', '/') : setting.Name).Replace("/", separator);
+            var name = SettingNames.Flatten(setting.Name, separator);
             if (!keys.TryAdd(name, setting.Name))
             {
                 throw new CommandException(

@@ -49,8 +49,8 @@ internal sealed class SyntaxFlags
             : options with { Format = DumpFormat.Env, Dialect = Enum.Parse<EnvDialect>(dialect, ignoreCase: true) };
     }
 
-    // In "--separator $EMPTY --dry-run", the parser takes "--dry-run" as the value.
-    private static string? Read(ParseResult parsed, Option<string> option) => parsed.GetValue(option) switch
+    /// <summary>Rejects a missing value. In <c>--separator $EMPTY --dry-run</c>, it would be the next flag.</summary>
+    public static string? Read(ParseResult parsed, Option<string> option) => parsed.GetValue(option) switch
     {
         "" or ['-', '-', _, ..] => throw CommandException.Usage($"{option.Name} needs a value"),
         var value => value,

@@ -38,10 +38,16 @@ internal static class ChangesJson
     public static void Write(Utf8JsonWriter json, KeyChange change)
     {
         json.WriteNumber("revision", change.Revision);
-        json.WriteString("time", change.Time is { } time ? $"{HistoryPoint.AtTime(time)}" : null);
-        json.WriteString("author", change.Author);
-        json.WriteString("author_kind", change.AuthorKind.ToString().ToLowerInvariant());
+        WriteStamp(json, change);
         WriteSides(json, new(change.Key, change.Before, change.After), ChangeKinds.Of(change));
+    }
+
+    /// <summary>Writes the time and the author of a change, which are unknown if it is null.</summary>
+    public static void WriteStamp(Utf8JsonWriter json, KeyChange? change)
+    {
+        json.WriteString("time", change?.Time is { } time ? $"{HistoryPoint.AtTime(time)}" : null);
+        json.WriteString("author", change?.Author);
+        json.WriteString("author_kind", (change?.AuthorKind ?? ChangeAuthorKind.Unknown).ToString().ToLowerInvariant());
     }
 
     public static void Write(Utf8JsonWriter json, KeyDifference difference)

@@ -21,6 +21,16 @@ internal sealed class HistoryReport(ClientCall call, ChangesAnswer history, long
         + (history.OldestTime is { } time ? $" of {HistoryPoint.AtTime(time)}" : "")
         + "; a narrower prefix may have older history, and `quorate policy set --keep-history` keeps more";
 
+    /// <summary>The author after its kind, so that a user cannot be mistaken for an address or a lease.</summary>
+    public static string AuthorOf(KeyChange change) => TerminalText.Escape(change.AuthorKind switch
+    {
+        ChangeAuthorKind.User => $"user {change.Author}",
+        ChangeAuthorKind.Address => $"address {change.Author}",
+        ChangeAuthorKind.Lease => $"lease {change.Author} expired",
+        ChangeAuthorKind.System => "system",
+        _ => "unknown",
+    });
+
     public async Task PrintAsync(KeyRange keys, ChangesOptions filter)
     {
         if (call.WantsJson)
@@ -102,14 +112,4 @@ internal sealed class HistoryReport(ClientCall call, ChangesAnswer history, long
                 LineStyle.Dim);
         }
     }
-
-    // Prefixes the author with its kind, so that a user's name cannot be mistaken for an address or a lease.
-    private static string AuthorOf(KeyChange change) => TerminalText.Escape(change.AuthorKind switch
-    {
-        ChangeAuthorKind.User => $"user {change.Author}",
-        ChangeAuthorKind.Address => $"address {change.Author}",
-        ChangeAuthorKind.Lease => $"lease {change.Author} expired",
-        ChangeAuthorKind.System => "system",
-        _ => "unknown",
-    });
 }

@@ -3,7 +3,7 @@ using Shared;
 
 namespace Quorate.Cli.Ctl.Keys;
 
-/// <summary>A folder listing or a read by pattern, at one revision, which may be a point in history.</summary>
+/// <summary>A scan, a folder listing or a read by pattern, at one revision, which may be in the past.</summary>
 internal sealed class FilteredRead
 {
     private readonly ClientCall _call;
@@ -57,6 +57,10 @@ internal sealed class FilteredRead
             client => client.History.GetAtAsync(keys, point!.Value, options.KeysOnly, cancellationToken),
             cancellationToken);
     }
+
+    /// <summary>All keys of the range.</summary>
+    public IAsyncEnumerable<KeyValue> ScanAsync(KeyRange keys, CancellationToken cancellationToken) =>
+        _kept ?? _call.StreamAsync(client => client.Kv.ScanAsync(keys, _options, cancellationToken), cancellationToken);
 
     /// <summary>The keys and folders directly below the prefix of the range.</summary>
     public IAsyncEnumerable<ListEntry> ListAsync(Bytes prefix, CancellationToken cancellationToken) => _kept is null

@@ -8,8 +8,6 @@ namespace Quorate.Cli.Ctl.Keys;
 /// <summary>The etcdctl-compatible arguments of <c>watch</c>, on the command line and in the shell.</summary>
 internal sealed class WatchArguments(IKeyArguments keys)
 {
-    private const string CommandMark = "--";
-
     private readonly MatchOption _match = new();
 
     private readonly Option<bool> _initial = new("--initial")
@@ -28,21 +26,19 @@ internal sealed class WatchArguments(IKeyArguments keys)
         Description = "Periodically print the current revision while there are no changes.",
     };
 
-    // A hidden option that holds the command to run for each change. As plain arguments, the command's words would be
-    // parsed as keys.
-    private readonly Option<string[]> _command = new("--run") { Hidden = true, DefaultValueFactory = _ => [] };
+    private readonly Option<TimeSpan?> _settle = Duration.Option(
+        "--settle",
+        "Instead of printing changes, run COMMAND once when they have been quiet for this long, or at the latest "
+        + $"after {ChangeBursts.DelayFactorMax} times as long. It gets QUORATE_WATCH_REVISION, and the watch continues "
+        + "if it fails. With --initial, it also runs at the start.");
 
-    /// <summary>
-    /// Rewrites the words after <c>--</c> as <c>--run</c> options, so that they are not parsed as keys. No command
-    /// starts with a dash, so such a word is a key, and the command then follows a second <c>--</c>.
-    /// </summary>
-    public static string[] MarkCommand(IReadOnlyList<string> words)
+    private readonly Option<bool> _pipesValue = new("--stdin")
     {
-        string[] own = [.. words.TakeWhile(word => word != CommandMark)];
-        string[] rest = [.. words.Skip(own.Length + 1)];
-        string[] keys = rest is [['-', ..], ..] ? [CommandMark, .. rest.TakeWhile(word => word != CommandMark)] : [];
-        return [.. own, .. rest.Skip(keys.Length).Select(word => $"--run={word}"), .. keys];
-    }
+        Description = "Pass each value to COMMAND as standard input. QUORATE_WATCH_VALUE cannot hold one that is "
+            + $"{ChildCommand.VariableLimits}.",
+    };
+
+    private readonly Option<string[]> _command = TrailingCommand.NewOption();
 
     /// <summary>Adds the options of a watch that prints between the commands of a shell.</summary>
     public void AddBackgroundTo(Command command)
@@ -58,6 +54,8 @@ internal sealed class WatchArguments(IKeyArguments keys)
     {
         AddBackgroundTo(command);
         command.Options.Add(_reportsProgress);
+        command.Options.Add(_settle);
+        command.Options.Add(_pipesValue);
         command.Options.Add(_command);
     }
 
@@ -80,9 +78,19 @@ internal sealed class WatchArguments(IKeyArguments keys)
         }
 
         // The client narrows the range to that of the pattern.
-        return new(pattern is null ? range : KeyRange.All, options, parsed.GetValue(_command) ?? [])
+        var order = new WatchOrder(pattern is null ? range : KeyRange.All, options, parsed.GetValue(_command) ?? [])
         {
             WantsInitial = parsed.GetValue(_initial),
+            Settle = parsed.GetValue(_settle),
+            PipesValue = parsed.GetValue(_pipesValue),
+        };
+        return order switch
+        {
+            { Settle: not null, PipesValue: true } =>
+                throw CommandException.Usage("--settle passes no values, and cannot be combined with --stdin"),
+            { Settle: not null, Command: [] } or { PipesValue: true, Command: [] } =>
+                throw CommandException.Usage("--settle and --stdin need a command; append -- COMMAND ARGS"),
+            _ => order,
         };
     }
 }

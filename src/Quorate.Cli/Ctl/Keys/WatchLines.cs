@@ -52,7 +52,7 @@ internal sealed class WatchLines(ClientCall call, LineReader input)
 
     private WatchOrder Read(Command line, string[] words)
     {
-        string[] args = [.. ClientArguments.SettleSwitches(WatchArguments.MarkCommand(words), line)];
+        string[] args = [.. ClientArguments.SettleSwitches(TrailingCommand.Mark(words), line)];
         var parsed = line.Parse(args, CommandParser.Configuration);
         var (_, faults) = UsageErrors.Of(parsed, args);
         if (faults.Count > 0 || _keys.AreMissing(parsed.CommandResult))

@@ -9,6 +9,12 @@ internal sealed record WatchOrder(KeyRange Keys, WatchOptions Options, IReadOnly
     /// <summary>Whether the watch starts with the current values.</summary>
     public bool WantsInitial { get; init; }
 
+    /// <summary>How long changes must be quiet before the command runs once; null to run it for each change.</summary>
+    public TimeSpan? Settle { get; init; }
+
+    /// <summary>Whether the command gets each value as its standard input.</summary>
+    public bool PipesValue { get; init; }
+
     /// <summary>
     /// Starts the watch, on the command line and in the shell. The end of the initial values comes with the deletes
     /// that a restarted watch has missed.

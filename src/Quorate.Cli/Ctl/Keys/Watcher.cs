@@ -1,7 +1,7 @@
 using System.Text;
-using System.Text.Unicode;
 using Quorate.Cli.Ctl.Printing;
 using Quorate.Cli.Errors;
+using Quorate.Cli.Terminal;
 using Quorate.Cli.Text;
 using Quorate.Client;
 
@@ -10,16 +10,17 @@ namespace Quorate.Cli.Ctl.Keys;
 /// <summary>Prints changes as they arrive, and runs a command for each. Several watches may run at once.</summary>
 internal sealed class Watcher(ClientCall call)
 {
-    // Linux limits an environment variable to less than 128 KiB, including its name.
-    private const int VariableBytesMax = (128 * 1024) - 64;
-
     private readonly ResponsePrinter _printer = call.NewPrinter();
     private readonly Lock _gate = new();
 
     /// <summary>Runs until it is cancelled or the output is closed.</summary>
     /// <exception cref="CommandException">The command has failed.</exception>
     /// <exception cref="QuorateException">The watch has failed.</exception>
-    public async Task RunAsync(WatchOrder order, CancellationToken cancellationToken)
+    public Task RunAsync(WatchOrder order, CancellationToken cancellationToken) => order.Settle is { } quietTime
+        ? new SettledWatch(call, order, quietTime).RunAsync(cancellationToken)
+        : PrintAsync(order, cancellationToken);
+
+    private async Task PrintAsync(WatchOrder order, CancellationToken cancellationToken)
     {
         await foreach (var update in order.RunAsync(call, call.Context.WarnNow, cancellationToken))
         {
@@ -36,7 +37,7 @@ internal sealed class Watcher(ClientCall call)
                     _printer.Print(response);
                 }
 
-                await RunForAsync(response, order.Command, cancellationToken);
+                await RunForAsync(response, order, cancellationToken);
             }
 
             if (update.Kind is WatchUpdateKind.Reset or WatchUpdateKind.Synced)
@@ -71,42 +72,56 @@ internal sealed class Watcher(ClientCall call)
         }
     }
 
-    private async Task RunForAsync(
-        WatchAnswer response, IReadOnlyList<string> command, CancellationToken cancellationToken)
+    private async Task RunForAsync(WatchAnswer response, WatchOrder order, CancellationToken cancellationToken)
     {
-        foreach (var change in command.Count > 0 ? response.Events : [])
+        foreach (var change in order.Command.Count > 0 ? response.Events : [])
         {
-            var code = await ChildCommand.RunAsync(
-                call.Context, command, Variables(response, change), isUnderLock: false, cancellationToken);
+            var variables = Variables(response, change);
+            WarnOfOmitted(change, variables, order.PipesValue);
+            var command = new ChildCommand(order.Command) { Input = order.PipesValue ? change.Value.Memory : default };
+            var code = await command.RunAsync(call.Context, variables, cancellationToken);
             cancellationToken.ThrowIfCancellationRequested();
             if (code != 0)
             {
-                throw new CommandException($"'{command[0]}' exited with code {code}");
+                throw new CommandException($"'{order.Command[0]}' exited with code {code}");
             }
         }
     }
 
+    // A script that took a missing variable for an empty value would write an empty file.
+    private void WarnOfOmitted(WatchEvent change, IEnumerable<(string Name, string? Value)> variables, bool pipesValue)
+    {
+        var omitted = variables.Where(static one => one.Value is null).Select(static one => one.Name)
+            .Where(name => !(pipesValue && IsValue(name))).ToList();
+        if (omitted.Count > 0)
+        {
+            var key = TablePrinter.Printable(GoText.Quote(change.Key.Span));
+            var advice = omitted.Exists(IsValue) ? "; add --stdin to pass each value as standard input" : "";
+            call.Context.WarnNow(
+                $"the command for {key} runs without {string.Join(" and ", omitted)}, which would be "
+                + $"{ChildCommand.VariableLimits}{advice}");
+        }
+
+        static bool IsValue(string name) => name.EndsWith("_VALUE", StringComparison.Ordinal);
+    }
+
     // As in etcdctl, the ETCD_WATCH_* variables are Go-quoted and report the response's revision. Quorate's own
     // variables are unquoted and report the event's revision.
-    private static IEnumerable<(string Name, string Value)> Variables(WatchAnswer response, WatchEvent change)
+    private static (string Name, string? Value)[] Variables(WatchAnswer response, WatchEvent change)
     {
         var type = change.Kind == WatchEventKind.Put ? "PUT" : "DELETE";
-        (string, string?)[] all =
+        return
         [
             ("ETCD_WATCH_REVISION", $"{response.Header.Revision}"),
             ("ETCD_WATCH_EVENT_TYPE", $"\"{type}\""),
-            ("ETCD_WATCH_KEY", GoText.Quote(change.Key.Span)),
-            ("ETCD_WATCH_VALUE", GoText.Quote(change.Value.Span)),
+            ("ETCD_WATCH_KEY", Quoted(change.Key)),
+            ("ETCD_WATCH_VALUE", Quoted(change.Value)),
             ("QUORATE_WATCH_REVISION", $"{change.Revision}"),
             ("QUORATE_WATCH_EVENT_TYPE", type),
-            ("QUORATE_WATCH_KEY", TextOf(change.Key)),
-            ("QUORATE_WATCH_VALUE", TextOf(change.Value)),
+            ("QUORATE_WATCH_KEY", ChildCommand.ToVariable(change.Key.Span)),
+            ("QUORATE_WATCH_VALUE", ChildCommand.ToVariable(change.Value.Span)),
         ];
-        return from variable in all
-               where variable.Item2 is not null && Encoding.UTF8.GetByteCount(variable.Item2) <= VariableBytesMax
-               select (variable.Item1, variable.Item2);
-    }
 
-    private static string? TextOf(Bytes bytes) =>
-        Utf8.IsValid(bytes.Span) && !bytes.Span.Contains((byte)0) ? $"{bytes}" : null;
+        static string? Quoted(Bytes bytes) => ChildCommand.ToVariable(Encoding.UTF8.GetBytes(GoText.Quote(bytes.Span)));
+    }
 }

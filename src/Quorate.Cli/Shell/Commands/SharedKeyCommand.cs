@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Quorate.Cli.Ctl.History;
 using Quorate.Cli.Ctl.Keys;
+using Quorate.Cli.Ctl.Locks;
 using Quorate.Cli.Errors;
 using Quorate.Cli.Parsing;
 
@@ -31,6 +32,9 @@ internal class SharedKeyCommand(ReplSession shell, Command syntax, string exampl
 
     public static SharedKeyCommand List(ReplSession session) =>
         new(session, LsCommand.Create(session.Call.Context), "ls\nls \"config/\"", writes: false);
+
+    public static SharedKeyCommand Locks(ReplSession session) =>
+        new(session, LocksCommand.Create(session.Call.Context), "locks\nlocks \"jobs/\"", writes: false);
 
     public static IReadOnlyList<ReplCommand> HistoryGroup(ReplSession session)
     {

@@ -1,0 +1,125 @@
+using Quorate.Cli.Ctl.Keys;
+using Quorate.Cli.Errors;
+using Quorate.Client;
+using Variables = System.Collections.Generic.List<(string Name, string? Value)>;
+
+namespace Quorate.Cli.Ctl.Exec;
+
+/// <summary>Runs the command of <c>exec --restart</c>, which is stopped only for a new, usable environment.</summary>
+internal sealed class RestartingCommand(
+    ClientCall call, ChildCommand command, PrefixEnvironment environment, TimeSpan quietTime)
+{
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(2);
+
+    private readonly ChangeBursts _bursts = new(quietTime, call.Context.Time);
+    private string? _lastWarning;
+
+    /// <summary>Returns the exit code, once the command has exited by itself or because of a signal.</summary>
+    public async Task<int> RunAsync(Variables variables, CancellationToken interrupted)
+    {
+        var views = new List<PrefixView>();
+        var following = new List<Task>();
+        try
+        {
+            foreach (var prefix in environment.Prefixes)
+            {
+                var view = await call.AskAsync(
+                    client => client.OpenViewAsync(prefix, error => Warn(error.Message), interrupted), interrupted);
+                views.Add(view);
+                following.Add(FollowAsync(view));
+            }
+
+            return await KeepRunningAsync(variables, interrupted);
+        }
+        finally
+        {
+            views.ForEach(static view => view.Dispose());
+            await Task.WhenAll(following);
+        }
+    }
+
+    // A view survives outages, compactions and restores. Its first snapshot counts as a change, which covers the time
+    // since the variables were read.
+    private async Task FollowAsync(PrefixView view)
+    {
+        await foreach (var snapshot in view.WatchAsync())
+        {
+            _bursts.Add(snapshot.Revision);
+        }
+    }
+
+    private async Task<int> KeepRunningAsync(Variables variables, CancellationToken interrupted)
+    {
+        while (true)
+        {
+            using var stop = CancellationTokenSource.CreateLinkedTokenSource(interrupted);
+            var running = command.RunAsync(call.Context, variables, stop.Token);
+            var changed = WaitForOtherAsync(variables, stop.Token);
+            await Task.WhenAny(running, changed);
+            var restarts = changed.IsCompletedSuccessfully && !running.IsCompleted;
+            if (restarts)
+            {
+                call.Context.WarnNow("the environment has changed; restarting the command");
+            }
+
+            await stop.CancelAsync();
+            var code = await running;
+            if (!restarts || interrupted.IsCancellationRequested)
+            {
+                await ObserveAsync(changed);
+                return code;
+            }
+
+            variables = await changed;
+        }
+
+        static async Task ObserveAsync(Task canceled)
+        {
+            try
+            {
+                await canceled;
+            }
+            catch (OperationCanceledException)
+            {
+                // The command has exited, so changes no longer matter.
+            }
+        }
+    }
+
+    private async Task<Variables> WaitForOtherAsync(Variables current, CancellationToken cancellationToken)
+    {
+        while (true)
+        {
+            var revision = await _bursts.WaitAsync(cancellationToken);
+            try
+            {
+                var variables = await environment.ReadAsync(cancellationToken);
+                Volatile.Write(ref _lastWarning, null);
+                if (!variables.SequenceEqual(current))
+                {
+                    return variables;
+                }
+            }
+            catch (CommandException error)
+            {
+                Warn(error.Message);
+            }
+            catch (QuorateException error)
+            {
+                cancellationToken.ThrowIfCancellationRequested();
+                Warn(error.Message);
+                await Task.Delay(RetryDelay, call.Context.Time, cancellationToken);
+                _bursts.Add(revision);
+            }
+        }
+    }
+
+    // During an outage, every retry fails in the same way.
+    private void Warn(string cause)
+    {
+        if (Interlocked.Exchange(ref _lastWarning, cause) != cause)
+        {
+            call.Context.WarnNow($"the command keeps its environment: {cause}");
+        }
+    }
+}
