@@ -63,7 +63,9 @@ public sealed class HelpTests
         {
             var words = Words(shown.example);
             Assert.Empty(words.Intersect(["--yes", "--force", "--all", "--overwrite", "--prune", "--auto-compact"]));
-            Assert.Equal(shown.command.Options.Any(option => option.Name == "--dry-run"), words.Contains("--dry-run"));
+            var onlyPrints = words is ["export", "--prefix", _, "--format" or "--like", _];
+            var canPreview = shown.command.Options.Any(option => option.Name == "--dry-run");
+            Assert.Equal(canPreview && !onlyPrints, words.Contains("--dry-run"));
         });
 
     [Fact]

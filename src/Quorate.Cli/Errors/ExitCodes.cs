@@ -20,6 +20,9 @@ internal static class ExitCodes
     /// <summary>The condition of <c>put</c> does not hold, so nothing was written.</summary>
     public const int ConditionFailed = 4;
 
+    /// <summary>There are differences, and <c>--exit-code</c> asked for this code.</summary>
+    public const int Differs = 4;
+
     /// <summary><c>snapshot save</c> has failed, for any reason. etcdctl uses the same code.</summary>
     public const int NotSaved = 5;
 

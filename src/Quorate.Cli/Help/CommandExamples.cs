@@ -66,8 +66,11 @@ internal static class CommandExamples
         new("cp example/blue/ example/green/ --prefix --dry-run", "Preview copying a prefix"),
         new("mv example/color example/shade --dry-run", "Preview renaming a key"),
         new("import example.yaml --prefix example/ --dry-run", "Preview what a file would change"),
+        new("import example-dir --prefix example/ --dry-run", "Preview storing each file of a directory as a key"),
+        new("import example.json --label prod --prefix example/ --dry-run", "Preview one label of an Azure export"),
         new("export --prefix example/ --format yaml", "Print the keys under a prefix as YAML"),
         new("export --prefix example/ --like example.yaml", "Print them with the structure and types of a file"),
+        new("export example-dir/ --prefix example/ --dry-run", "Preview writing each key to a file"),
         new("exec example/ -- printenv color", "Run a command with the key example/color as a variable"),
         new("exec example/base/ example/prod/ --restart -- ./example-server", "Restart a server when a key changes"),
 

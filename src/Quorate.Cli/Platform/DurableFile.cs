@@ -1,3 +1,4 @@
+using System.Text;
 using Quorate.Server;
 using Quorate.Storage;
 using Shared;
@@ -8,6 +9,9 @@ namespace Quorate.Cli.Platform;
 internal static class DurableFile
 {
     private const int BufferBytes = 64 * 1024;
+
+    // A file name may have 255 bytes, and a temporary one needs some of them for its suffix.
+    private const int StemBytesMax = 200;
 
     /// <summary>Writes a temporary file next to the target, syncs it, renames it and syncs the directory.</summary>
     /// <param name="path">The full path of the target.</param>
@@ -25,7 +29,10 @@ internal static class DurableFile
         string path, Func<Stream, Task> write, Action<FileStream>? prepare, bool replaces)
     {
         // The temporary name is unique, so that concurrent saves to one path do not overwrite each other.
-        var stem = $"{path}.{Path.GetRandomFileName()}";
+        var isLong = Encoding.UTF8.GetByteCount(Path.GetFileName(path)) > StemBytesMax;
+        var stem = isLong
+            ? Path.Join(Path.GetDirectoryName(path), Path.GetRandomFileName())
+            : $"{path}.{Path.GetRandomFileName()}";
         var part = $"{stem}.part";
         try
         {

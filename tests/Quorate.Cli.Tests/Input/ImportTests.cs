@@ -155,7 +155,7 @@ public sealed class ImportTests(RealNode node) : InputFixture(node)
         var random = new Random(1);
         string[] parts = [.. "//01a'\"\\$`# \n\r\t:~ö\u00a0\u2028\ufeff".Select(one => $"{one}"), "<<", "null"];
         var pairs = Enumerable.Range(0, 300).Select(i => (format == "env" ? $"K{i}" : Word(), Word()))
-            .DistinctBy(pair => pair.Item1).ToDictionary();
+            .DistinctBy(pair => pair.Item1).Where(pair => !IsFolder(pair)).ToDictionary();
         await ImportAsync(System.Text.Json.JsonSerializer.Serialize(pairs), "--prefix", "p/");
 
         var export = await RunAsync([], ["export", $"~/out.{format}", "--prefix=p/", "--format", format, .. options]);
@@ -166,6 +166,9 @@ public sealed class ImportTests(RealNode node) : InputFixture(node)
             Regex.Replace(export.Error + run.Error, "warning: .*(--like|--dialect).*\n", "") + run.Out);
 
         string Word() => string.Concat(random.GetItems(parts, random.Next(5)));
+
+        bool IsFolder((string Name, string Value) pair) =>
+            format is "nested" or "yaml" or "properties" && pair is ("" or [.., '/'], "");
     }
 
     [Fact]

@@ -18,6 +18,7 @@ public sealed class SharedOptionTests(RealNode node) : IClassFixture<RealNode>
         ("put -w,put -o", "they have always been values in the shell"),
         ("watch --once", "a watch in the background cannot be stopped with Ctrl-C"),
         ("watch --interactive,watch -i,watch --run", "the shell already reads lines, and runs no programs"),
+        ("watch --settle,watch --stdin", "they apply to the program that a watch runs"),
         ("watch --progress-notify", "the shell requests progress itself, to print changes right after a command"),
         ("watch --write-out,watch -w,watch -o,watch --json,watch --hex", "changes are numbered lines between commands"),
     ];

@@ -23,12 +23,16 @@ internal sealed class DumpBatches(TransactionLimits limits, long count, long byt
     // Each batch is one commit, which other clients' writes must wait for. Keep it well below the commit size limit.
     private const long BatchBytes = 512 * 1024;
 
-    public bool IsAtomic => bytes <= limits.CommitBytes;
+    /// <summary>The number of writes that fit into a commit, whatever their size.</summary>
+    public int WritesMax { get; init; } = int.MaxValue;
+
+    public bool IsAtomic => bytes <= limits.CommitBytes && count <= WritesMax;
 
     /// <summary>The error text for writes that must be atomic but do not fit into one transaction.</summary>
     public string TooLarge =>
-        $"it does not fit into one transaction, whose limit is {limits.CommitBytes} bytes; to load it in batches, omit "
-        + "--atomic";
+        "it does not fit into one transaction, whose limit is "
+        + (count > WritesMax ? $"{WritesMax} changes" : $"{limits.CommitBytes} bytes")
+        + "; to load it in batches, omit --atomic";
 
     /// <exception cref="CommandException">Only some batches were committed.</exception>
     public async Task WriteAsync(IEnumerable<DumpWrite> writes, Func<WriteBatch, Task> commit)
@@ -58,7 +62,8 @@ internal sealed class DumpBatches(TransactionLimits limits, long count, long byt
         {
             // Until a batch has a put, let it grow to the full commit limit. An initial delete of all keys must commit
             // together with the first put. Otherwise a cluster that rejects puts would be left empty.
-            if (size > 0 && size + write.SizeIn(limits) > (puts.Count == 0 ? limits.CommitBytes : bytesMax))
+            var isTooLarge = size + write.SizeIn(limits) > (puts.Count == 0 ? limits.CommitBytes : bytesMax);
+            if (size > 0 && (isTooLarge || puts.Count + removes.Count == WritesMax))
             {
                 yield return new WriteBatch { Removes = removes, Puts = puts };
                 (removes, puts, size) = ([], [], 0);

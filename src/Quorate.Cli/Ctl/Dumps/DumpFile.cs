@@ -31,6 +31,11 @@ internal static class DumpFile
             }
 
             var path = HomePath.Expand(name, context.Environment);
+            if (Directory.Exists(path))
+            {
+                throw new IOException("it is a directory");
+            }
+
             var file = new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.Read, BufferBytes);
             return file.CanSeek ? file : await SpoolAsync(file, context, cancellationToken);
         }

@@ -17,6 +17,9 @@ internal enum DumpFormat
     Yaml,
     Env,
     Properties,
+
+    /// <summary>An export of Azure App Configuration. It can only be read.</summary>
+    Azure,
 }
 
 /// <summary>Selects a format from an option, a file name or the content.</summary>
@@ -24,9 +27,9 @@ internal static partial class DumpFormats
 {
     private const int SampleChars = 64 * 1024;
 
-    public static Option<string> NewOption(string description) =>
+    public static Option<string> NewOption(string description, bool isForWriting = false) =>
         new Option<string>("--format") { Description = description }.AcceptOnlyFromAmong(
-            [.. Enum.GetValues<DumpFormat>().Select(Name)]);
+            [.. Enum.GetValues<DumpFormat>().Where(one => !isForWriting || one != DumpFormat.Azure).Select(Name)]);
 
     public static string Name(this DumpFormat format) => format.ToString().ToLowerInvariant();
 
@@ -35,7 +38,7 @@ internal static partial class DumpFormats
 
     /// <summary>Whether this is a format for application settings. Such a file omits the keys' common prefix.</summary>
     public static bool HoldsSettings(this DumpFormat format) =>
-        format is DumpFormat.Nested or DumpFormat.Yaml or DumpFormat.Env or DumpFormat.Properties;
+        format is DumpFormat.Nested or DumpFormat.Yaml or DumpFormat.Env or DumpFormat.Properties or DumpFormat.Azure;
 
     /// <summary>For a settings format, makes the key prefix a folder.</summary>
     public static byte[] CompletePrefix(this DumpFormat format, byte[] prefix) =>

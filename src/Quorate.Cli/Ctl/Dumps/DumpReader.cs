@@ -1,5 +1,5 @@
 using System.Text;
-using System.Xml;
+using Quorate.Cli.Ctl.Dumps.Azure;
 using Quorate.Cli.Errors;
 using Quorate.Cli.Platform;
 using Quorate.Cli.Terminal;
@@ -33,6 +33,15 @@ internal sealed record DumpOptions(DumpFormat? Format, RecordEncoding? Encoding)
 
     public CsvColumns Columns { get; init; } = new();
 
+    /// <summary>The labels to read from an Azure export. A later one overrides, and an empty one means none.</summary>
+    public IReadOnlyList<string> Labels { get; init; } = [];
+
+    /// <summary>The prefix to remove from the settings of an Azure export. Its feature flags have none.</summary>
+    public string AzurePrefix { get; init; } = "";
+
+    /// <summary>Whether any flag describes the syntax of a file.</summary>
+    public bool DescribesSyntax => (Format, Encoding, Document, Separator, Labels) is not (null, null, null, null, []);
+
     public static DumpOptions Of(string? format, bool isText, bool isBase64) => isText && isBase64
         ? throw CommandException.Usage("--text and --base64 cannot be used together")
         : new(DumpFormats.Parse(format), isText ? RecordEncoding.Text : isBase64 ? RecordEncoding.Base64 : null);
@@ -49,23 +58,26 @@ internal sealed record DumpOptions(DumpFormat? Format, RecordEncoding? Encoding)
         {
             throw CommandException.Usage("--separator applies only to --format env and properties");
         }
+
+        if (Labels.Count > 0 && format != DumpFormat.Azure)
+        {
+            throw CommandException.Usage("--label applies only to --format azure");
+        }
     }
 }
 
-/// <summary>Reads the pairs of a seekable file in any format, once to validate them and again to write them.</summary>
-internal sealed class DumpReader
+/// <summary>Reads the pairs of a seekable file in any format.</summary>
+internal sealed class DumpReader : PairReader
 {
     private readonly Stream _file;
-    private readonly string _name;
     private readonly DumpOptions _options;
-    private readonly CliContext _context;
-    private readonly DumpNotes _notes = new();
     private readonly RecordEncoding _encoding;
 
     /// <exception cref="CommandException">The format is ambiguous.</exception>
     public DumpReader(Stream file, string name, DumpOptions options, TransactionLimits limits, CliContext context)
+        : base(name, limits, context)
     {
-        (_file, _name, _options, Limits, _context) = (file, name, options, limits, context);
+        (_file, _options) = (file, options);
         Format = Guard(() => DetectFormat(file, name, options, limits.CommitBytes));
         options.Validate(Format);
         _encoding = Format == DumpFormat.Jsonl ? options.Encoding ?? Guard(DetectEncoding) : RecordEncoding.Consul;
@@ -73,17 +85,20 @@ internal sealed class DumpReader
 
     public DumpFormat Format { get; }
 
-    public TransactionLimits Limits { get; }
+    /// <inheritdoc/>
+    public override bool HoldsSettings => Format.HoldsSettings();
 
-    private bool IsFormatGuessed => (_options.Format ?? DumpFormats.OfName(_name)) is null;
+    /// <inheritdoc/>
+    public override bool OmitsPrefix => HoldsSettings;
 
-    /// <summary>Reads the file from its beginning, and shows the progress under a title.</summary>
-    /// <exception cref="CommandException">The file is invalid.</exception>
-    public IEnumerable<DumpPair> Read(string title, CancellationToken cancellationToken)
+    private bool IsFormatGuessed => (_options.Format ?? DumpFormats.OfName(Name)) is null;
+
+    /// <inheritdoc/>
+    public override IEnumerable<DumpPair> Read(string title, CancellationToken cancellationToken)
     {
-        using var progress = new ProgressDisplay(_context);
+        using var progress = new ProgressDisplay(Context);
         using var text = Guard(
-            () => Format == DumpFormat.Properties ? PropertiesDump.Open(_file, _notes) : TextEncoding.Open(_file));
+            () => Format == DumpFormat.Properties ? PropertiesDump.Open(_file, Notes) : TextEncoding.Open(_file));
         using var pairs = Guard(() => Parse(text).GetEnumerator());
         Func<bool> advance = pairs.MoveNext;
         for (var length = _file.Length; Guard(advance);)
@@ -97,24 +112,10 @@ internal sealed class DumpReader
         }
     }
 
-    /// <summary>The bytes that a put of this pair counts toward the size limit of a transaction.</summary>
-    /// <exception cref="CommandException">The cluster would reject the put.</exception>
-    public long SizeOf(DumpPair pair)
+    /// <inheritdoc/>
+    public override void Accept(string? deletingFlag)
     {
-        var size = Limits.ItemBytes + pair.Key.Length + pair.Value.Length;
-        return pair.Key.Length == 0 ? throw Fault($"line {pair.Line}: the key must not be empty")
-            : size > Limits.CommitBytes ? throw Fault(DumpFile.TooLarge(pair.Line, Limits.CommitBytes).Message)
-            : size;
-    }
-
-    /// <summary>
-    /// Prints the file's validation warnings. If <c>deletingFlag</c> is set, throws when the file is incomplete or its
-    /// format was only guessed, because the import could then delete keys by mistake.
-    /// </summary>
-    /// <param name="deletingFlag">The flag that deletes stored keys missing from the file; null if not given.</param>
-    public void Accept(string? deletingFlag)
-    {
-        if (deletingFlag is not null && _notes.Incomplete is { } cause)
+        if (deletingFlag is not null && Notes.Incomplete is { } cause)
         {
             throw Fault($"{cause}, so {deletingFlag} would delete the other keys; export all keys, or omit that flag");
         }
@@ -126,44 +127,38 @@ internal sealed class DumpReader
             throw Fault($"its format is only a guess; to use {deletingFlag}, confirm it with --format {Format.Name()}");
         }
 
-        foreach (var warning in _context.ErrorsAreJson ? [] : Warnings)
-        {
-            _context.Error.WriteLine($"warning: {warning}");
-        }
+        base.Accept(deletingFlag);
     }
-
-    public IEnumerable<string> Warnings => _notes.Warnings;
-
-    /// <inheritdoc cref="DumpNotes.Empty"/>
-    public IReadOnlyDictionary<string, long> Empty => _notes.Empty;
-
-    public void Warn(long line, string warning) => _notes.Warn(line, warning);
-
-    public CommandException Fault(string cause) =>
-        new(TablePrinter.Printable($"\"{_name}\" cannot be loaded: {cause}"));
 
     /// <exception cref="InvalidDataException">The format is ambiguous.</exception>
     public static DumpFormat DetectFormat(Stream file, string name, DumpOptions options, long bytesMax)
     {
         var format = options.Format ?? DumpFormats.Detect(file, name);
-        using var text = TextEncoding.Open(file);
-        return format == DumpFormat.Json ? JsonShape.Detect(new JsonTokens(text, bytesMax), options) : format;
+        return format == DumpFormat.Json ? JsonShape.Detect(file, bytesMax, options) : format;
     }
+
+    // A parser's advice would make the user force a file into a format that it does not have.
+    protected override string Explain(Exception error) =>
+        error is not IOException && IsFormatGuessed && ForeignFormats.Identify(_file, Name) is { } format
+            ? $"it looks like {format}, which cannot be split into keys; convert it to JSON or YAML, or "
+                + ForeignFormats.StoreWhole
+            : error.Message;
 
     private RecordEncoding DetectEncoding()
     {
         using var text = TextEncoding.Open(_file);
-        return RecordEncodings.Detect(Records(text), _options.IsLenient, _notes);
+        return RecordEncodings.Detect(Records(text), _options.IsLenient, Notes);
     }
 
     private IEnumerable<DumpPair> Parse(TextReader text) => Format switch
     {
         DumpFormat.Xml => XmlDump.Read(text, Limits.CommitBytes),
-        DumpFormat.Csv => CsvDump.Read(text, Limits.CommitBytes, _options.Columns, _notes),
-        DumpFormat.Yaml => NestedReader.ReadYaml(_file, _options.Document, _notes),
-        DumpFormat.Env => new EnvReader(Lines(text), _options.Dialect, _notes) { IsGuess = IsFormatGuessed }.Read(),
-        DumpFormat.Properties => PropertiesDump.Read(Lines(text), _options.Document, _notes),
-        DumpFormat.Nested => NestedReader.ReadJson(Tokens(text), _notes),
+        DumpFormat.Csv => CsvDump.Read(text, Limits.CommitBytes, _options.Columns, Notes),
+        DumpFormat.Yaml => NestedReader.ReadYaml(_file, _options.Document, Notes),
+        DumpFormat.Env => new EnvReader(Lines(text), _options.Dialect, Notes) { IsGuess = IsFormatGuessed }.Read(),
+        DumpFormat.Properties => PropertiesDump.Read(Lines(text), _options.Document, Notes),
+        DumpFormat.Nested => NestedReader.ReadJson(Tokens(text), Notes),
+        DumpFormat.Azure => new AzureReader(_options, Notes).Read(Tokens(text)),
         _ => Records(text).Select(record => record.Decode(_encoding)),
     };
 
@@ -185,19 +180,7 @@ internal sealed class DumpReader
 
     private JsonTokens Tokens(TextReader text) => new(text, Limits.CommitBytes);
 
-    private IEnumerable<JsonRecord> Records(TextReader text) => new JsonRecords(Tokens(text), _options, _notes).Read();
+    private IEnumerable<JsonRecord> Records(TextReader text) => new JsonRecords(Tokens(text), _options, Notes).Read();
 
     private SettingsText Lines(TextReader text) => new(text, Limits.CommitBytes);
-
-    private T Guard<T>(Func<T> read)
-    {
-        try
-        {
-            return read();
-        }
-        catch (Exception e) when (e is XmlException or InvalidDataException or IOException)
-        {
-            throw Fault(e.Message);
-        }
-    }
 }

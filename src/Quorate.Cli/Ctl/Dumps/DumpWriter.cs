@@ -38,8 +38,6 @@ internal sealed class DumpWriter(ClientCall call, DumpFormat format)
     /// <summary>Whether JSON records name their lease, which keeps an import from reviving a lock.</summary>
     public bool MarksLeases { get; init; }
 
-    public bool SkipsLeased { get; init; }
-
     /// <summary>The number of written keys that have a lease, and the last of them.</summary>
     public (long Count, Bytes Example) Leased { get; private set; }
 
@@ -57,8 +55,12 @@ internal sealed class DumpWriter(ClientCall call, DumpFormat format)
         $"the key {QuotedBytes.Write(pair.Key.Span, onlyAscii: false)} or its value is binary, which this format "
         + "cannot hold; use --format json");
 
+    public Task WriteAsync(ITransaction transaction, KeyRange range, Stream file, CancellationToken token) =>
+        WriteAsync(transaction.ScanAsync(range, cancellationToken: token), range, file, token);
+
+    /// <summary>Writes some pairs of a range. The range is only counted, to show the progress.</summary>
     public async Task WriteAsync(
-        ITransaction transaction, KeyRange range, Stream file, CancellationToken cancellationToken)
+        IAsyncEnumerable<KeyValue> pairs, KeyRange range, Stream file, CancellationToken cancellationToken)
     {
         await (format switch
         {
@@ -85,9 +87,9 @@ internal sealed class DumpWriter(ClientCall call, DumpFormat format)
         {
             using var progress = new ProgressDisplay(call.Context, "keys");
             var (bytes, total) = (0L, (long?)null);
-            await foreach (var pair in transaction.ScanAsync(range, cancellationToken: cancellationToken))
+            await foreach (var pair in pairs)
             {
-                if (SkipsLeased && pair.Lease.Value != 0)
+                if (format.HoldsSettings() && SettingNames.IsFolder(pair) && !Settings!.Expects(ToSetting(pair).Name))
                 {
                     continue;
                 }

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Quorate.Cli.Ctl.Dumps.Directories;
 using Quorate.Cli.Ctl.History;
 using Quorate.Cli.Ctl.Keys;
 using Quorate.Cli.Ctl.Printing;
@@ -16,18 +17,19 @@ internal sealed class ExportCommand
 {
     private readonly Argument<string> _file = new("FILE")
     {
-        Description = "The file to write, or \"-\" for standard output.",
+        Description = "The file to write, or \"-\" for standard output. A directory gets one file for each key; "
+            + "end a new one with a slash.",
         DefaultValueFactory = _ => "-",
     };
 
     private readonly Option<string> _prefix = new("--prefix")
     {
         HelpName = "PREFIX",
-        Description = "Export only keys with this prefix. Settings formats omit it.",
+        Description = "Export only keys with this prefix. Settings formats and directories omit it.",
     };
 
-    private readonly Option<string> _format =
-        DumpFormats.NewOption("The file format. The default follows --like or the extension, or is json.");
+    private readonly Option<string> _format = DumpFormats.NewOption(
+        "The file format. The default follows --like or the extension, or is json.", isForWriting: true);
 
     private readonly Option<bool> _text = new("--text") { Description = "Use base64 only for binary JSON records." };
 
@@ -46,36 +48,78 @@ internal sealed class ExportCommand
 
     private readonly Option<bool> _skipLeased = new("--skip-leased") { Description = "Leave out keys with a lease." };
 
+    private readonly Option<HistoryPoint?> _at =
+        PointOption.Create("--at", $"Export the keys of a point in history: {PointOption.Forms}.");
+
+    private readonly EditFlags _edit = new();
+    private readonly DirectoryExport _directory = new();
+
     public static Command Create(CliContext context)
     {
         var (export, options) = (new ExportCommand(), new ClientOptions(context) { FailsOverEarly = true });
-        var command = new Command("export", "Write the keys and values of one revision to a file.")
+        var command = new Command("export", "Write the keys of one revision to a file or a directory.")
         {
             export._file, export._prefix, export._format, export._like, export._syntax.Document, export._typed,
-            export._syntax.Dialect, export._syntax.Separator, export._text, export._skipLeased,
+            export._syntax.Dialect, export._syntax.Separator, export._text, export._skipLeased, export._at,
         };
+        export._edit.AddExclusionsTo(command);
+        foreach (var option in export._directory.Options)
+        {
+            command.Options.Add(option);
+        }
+
         export._syntax.Document.Description = "The document of the --like file, counted from 1.";
         options.AddTo(command);
         ClientCommand.SetBody(command, options, context, export.RunAsync);
         return command;
     }
 
-    private async Task<int> RunAsync(ParseResult parsed, ClientCall call, CancellationToken cancellationToken)
+    private Task<int> RunAsync(ParseResult parsed, ClientCall call, CancellationToken cancellationToken)
+    {
+        var name = parsed.GetRequiredValue(_file);
+        var options = _syntax.Apply(parsed, new DumpOptions(DumpFormats.Parse(parsed.GetValue(_format)), null));
+        if (!DirectoryExport.IsDirectory(name, call.Context))
+        {
+            return _directory.Options.FirstOrDefault(parsed.GetValue) is { } option
+                ? throw CommandException.Usage($"{option.Name} applies only to a directory; end its name with a slash")
+                : WriteFileAsync(parsed, call, options, cancellationToken);
+        }
+
+        if (options.DescribesSyntax || parsed.GetValue(_like) is not null || parsed.GetValue(_text)
+            || parsed.GetValue(_typed))
+        {
+            throw CommandException.Usage("a directory gets the values as they are; omit the format options");
+        }
+
+        // A missing value makes the next flag the prefix, and that flag may be --dry-run.
+        var prefix = parsed.GetValue(_prefix) is "" ? "" : SyntaxFlags.Read(parsed, _prefix) ?? "";
+        var keys = SelectKeys(parsed, SettingNames.AsFolder(ArgumentBytes.Of(prefix)));
+        return _directory.RunAsync(parsed, call, name, keys, cancellationToken);
+    }
+
+    private ExportedKeys SelectKeys(ParseResult parsed, byte[] prefix)
+    {
+        var rules = _edit.ReadRules(parsed);
+        EditFlags.ValidateExclusions(rules, prefix);
+        return new(prefix, rules, parsed.GetValue(_at), parsed.GetValue(_skipLeased));
+    }
+
+    private async Task<int> WriteFileAsync(
+        ParseResult parsed, ClientCall call, DumpOptions options, CancellationToken cancellationToken)
     {
         var name = parsed.GetRequiredValue(_file);
         var isOutput = name is "-" or "/dev/stdout";
-        var options = _syntax.Apply(parsed, new DumpOptions(DumpFormats.Parse(parsed.GetValue(_format)), null));
         var like = await ReadLikeAsync(parsed, options, call.Context, cancellationToken);
         var format = like?.Format ?? options.Format ?? ExportTarget.FormatOf(name);
         options.Validate(format);
         var notes = new ExportNotes(listsAll: call.Form == OutputFormat.Wide);
         var prefix = format.CompletePrefix(ArgumentBytes.Of(parsed.GetValue(_prefix) ?? ""));
+        var keys = SelectKeys(parsed, prefix);
         var writer = new DumpWriter(call, format)
         {
             AsText = parsed.GetValue(_text),
             Settings = new(format, options, like, notes) { IsTyped = parsed.GetValue(_typed) },
             MarksLeases = format is DumpFormat.Json or DumpFormat.Jsonl,
-            SkipsLeased = parsed.GetValue(_skipLeased),
             StatesEncoding = true,
             IndentsXml = true,
             PrefixLength = prefix.Length,
@@ -94,8 +138,10 @@ internal sealed class ExportCommand
             notes.Warn(TerminalText.Escape(warning), name: null);
         }
 
-        await using var transaction = await call.OpenAsync(
-            DumpWriter.Pinned with { Label = "export" }, cancellationToken);
+        await using var transaction = keys.Point is null ? await TryPinAsync(call, cancellationToken) : null;
+        var unpinned = transaction is null
+            ? await FilteredRead.BeginAsync(call, keys.Range, new(), keys.Point, cancellationToken)
+            : null;
         using var interruption = isOutput ? null : new Interruption(call.Context, cancellationToken);
         try
         {
@@ -114,7 +160,7 @@ internal sealed class ExportCommand
             throw new CommandException("interrupted; the file was not written");
         }
 
-        Report(call, writer, notes, isOutput ? null : name, transaction.Basis!.Revision);
+        Report(call, writer, notes, isOutput ? null : name, unpinned?.Revision ?? transaction!.Basis!.Revision);
         return ExitCodes.Ok;
 
         string FullNameOf(string file) =>
@@ -123,11 +169,25 @@ internal sealed class ExportCommand
         async Task WriteAsync(Stream file)
         {
             var token = interruption?.Token ?? cancellationToken;
-            await writer.WriteAsync(transaction, KeyRange.Prefix(prefix), file, token);
+            var pairs = unpinned?.ScanAsync(keys.Range, token) ?? transaction!.ScanAsync(keys.Range, null, token);
+            await writer.WriteAsync(pairs.Where(keys.Selects), keys.Range, file, token);
             if (replaces && writer.Count == 0 && format.HoldsSettings())
             {
                 throw new CommandException("there are no settings to export, so the file was kept; check --prefix");
             }
+        }
+    }
+
+    // Returns null for etcd, which cannot protect a revision from compaction.
+    private static async Task<ITransaction?> TryPinAsync(ClientCall call, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await call.OpenAsync(DumpWriter.Pinned with { Label = "export" }, cancellationToken);
+        }
+        catch (QuorateException e) when (e.Reason == QuorateErrorReason.Unsupported)
+        {
+            return null;
         }
     }
 
@@ -164,12 +224,9 @@ internal sealed class ExportCommand
             Array.ForEach(warnings, call.Context.Warn);
         }
 
-        var (leased, example) = writer.Leased;
-        if (leased > 0 && !writer.MarksLeases && !call.Context.ErrorsAreJson)
+        if (!writer.MarksLeases)
         {
-            call.Context.Error.WriteLine(
-                $"warning: an import would store {Plural.Of(leased, "leased key")} permanently, such as "
-                + $"{ImportSource.Quote(example.Span)}; add --skip-leased to leave out locks and registrations");
+            ExportedKeys.WarnOfLeased(call.Context, writer.Leased.Count, writer.Leased.Example);
         }
 
         if (name is null)

@@ -91,13 +91,17 @@ internal static partial class ExportTarget
             : $"\"{name}\" has content that an export would not preserve, such as another format or several "
                 + $"documents; choose another file, or add --format {written.Name()} to discard that content"));
 
-    private static DumpFormat Identify(Stream file, string name)
+    private static DumpFormat? Identify(Stream file, string name)
     {
         var format = DumpFormats.Detect(file, name);
         if (format == DumpFormat.Json)
         {
-            using var start = TextEncoding.Open(file);
-            format = JsonShape.Detect(new JsonTokens(start, PairBytesMax), AnyRecords);
+            format = JsonShape.Detect(file, PairBytesMax, AnyRecords);
+        }
+
+        if (format == DumpFormat.Azure)
+        {
+            return null;
         }
 
         var notes = new DumpNotes();

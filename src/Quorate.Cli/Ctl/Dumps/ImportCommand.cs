@@ -1,7 +1,10 @@
 using System.CommandLine;
+using System.Text;
+using Quorate.Cli.Ctl.Dumps.Directories;
 using Quorate.Cli.Ctl.History;
 using Quorate.Cli.Ctl.Keys;
 using Quorate.Cli.Errors;
+using Quorate.Cli.Parsing;
 using Quorate.Cli.Platform;
 using Quorate.Cli.Terminal;
 using Quorate.Client;
@@ -11,7 +14,13 @@ namespace Quorate.Cli.Ctl.Dumps;
 /// <summary><c>quorate import FILE</c></summary>
 internal sealed class ImportCommand
 {
-    private readonly Argument<string> _file = new("FILE") { Description = "The file, or \"-\" for standard input." };
+    private readonly Argument<string> _file = new("FILE")
+    {
+        Description = "The file, or \"-\" for standard input. It may be JSON, YAML, .env, .properties, CSV, or an "
+            + "export of Consul or Azure App Configuration. For a directory, each file in it becomes one key, except "
+            + "those in .git.",
+    };
+
     private readonly Option<string> _format = DumpFormats.NewOption("The file format. It is detected by default.");
     private readonly Option<string> _prefix = Prefix("--prefix", "Store the keys under this prefix.");
     private readonly Option<string> _strip = Prefix("--strip-prefix", "First remove this prefix from the file's keys.");
@@ -24,17 +33,20 @@ internal sealed class ImportCommand
     private readonly Option<bool> _yes = ConfirmationPrompt.Yes();
     private readonly SyntaxFlags _syntax = new();
     private readonly EditFlags _edit = new();
+    private readonly ExitCodeFlag _exitCode;
+
+    private ImportCommand() => _exitCode = new(_dryRun);
 
     public static Command Create(CliContext context)
     {
         var (import, options) = (new ImportCommand(), new ClientOptions(context) { FailsOverEarly = true });
-        var command = new Command("import", "Store the keys of a JSON, YAML, .env, .properties or CSV file.")
+        var command = new Command("import", "Store the keys of a file, or the files of a directory.")
         {
             import._file, import._prefix, import._strip, import._dryRun, import._prune, import._all, import._atomic,
             import._format, import._text, import._base64, import._syntax.Document, import._syntax.Dialect,
             import._syntax.Separator, import._syntax.KeyColumn, import._syntax.ValueColumn, import._syntax.NoHeader,
+            import._syntax.Label, import._exitCode.Option, import._yes,
         };
-        command.Options.Add(import._yes);
         import._edit.AddTo(command);
         options.AddTo(command);
         ClientCommand.SetBody(command, options, context, import.RunAsync);
@@ -61,25 +73,31 @@ internal sealed class ImportCommand
             throw CommandException.Usage($"--prefix needs a value, but is followed by {TablePrinter.Printable(flag)}");
         }
 
+        _exitCode.Validate(parsed);
         var rules = _edit.ReadRules(parsed);
-        if (rules.Listed.Any(span => span.Key.Span.StartsWith("--"u8)))
-        {
-            throw CommandException.Usage("an exclusion needs a value, but is followed by another flag");
-        }
-
         var name = parsed.GetRequiredValue(_file);
         var options = DumpOptions.Of(parsed.GetValue(_format), parsed.GetValue(_text), parsed.GetValue(_base64));
-        options = _syntax.Apply(parsed, options) with { SkipsLeased = !rules.IncludesLeased };
-        await using var file = await DumpFile.OpenAsync(name == "-" ? null : name, call.Context, cancellationToken);
-        var cluster = await call.AskAsync(
-            client => client.Transactions.DescribeAsync(cancellationToken), cancellationToken);
-        var reader = new DumpReader(file, name, options, cluster.Limits, call.Context);
+        options = _syntax.Apply(parsed, options);
+        var isDirectory = name != "-" && Directory.Exists(HomePath.Expand(name, call.Context.Environment));
+        if (isDirectory && options.DescribesSyntax)
+        {
+            throw CommandException.Usage("the files of a directory are stored as they are; omit the format options");
+        }
+
+        await using var file = isDirectory
+            ? null
+            : await DumpFile.OpenAsync(name == "-" ? null : name, call.Context, cancellationToken);
+        var limits = await ReadLimitsAsync(call, cancellationToken);
+        var reader = NewReader(parsed, file, options, rules, limits ?? EtcdImporter.Limits, call.Context);
         using var interruption = new Interruption(call.Context, cancellationToken);
         try
         {
-            var report = await ImportAsync(parsed, call, reader, rules, interruption.Token);
+            var request = await PrepareAsync(parsed, call, reader, rules, interruption.Token);
+            var report = limits is null
+                ? await new EtcdImporter(call, request).RunAsync(interruption.Token)
+                : await new Importer(call, request).RunAsync(interruption.Token);
             report.Print(call, reader.Warnings, interruption.Token);
-            return ExitCodes.Ok;
+            return _exitCode.Of(parsed, report.HasChanges);
         }
         catch (OperationCanceledException) when (interruption.HasCome)
         {
@@ -93,37 +111,66 @@ internal sealed class ImportCommand
         }
     }
 
-    private async Task<ImportReport> ImportAsync(
-        ParseResult parsed, ClientCall call, DumpReader reader, Mvcc.EditRules rules,
+    // Returns null for etcd, which lacks Quorate's transactions.
+    private static async Task<TransactionLimits?> ReadLimitsAsync(ClientCall call, CancellationToken cancellationToken)
+    {
+        try
+        {
+            var cluster = await call.AskAsync(
+                client => client.Transactions.DescribeAsync(cancellationToken), cancellationToken);
+            return cluster.Limits;
+        }
+        catch (QuorateException e) when (e.Reason == QuorateErrorReason.Unsupported)
+        {
+            return null;
+        }
+    }
+
+    private PairReader NewReader(
+        ParseResult parsed, Stream? file, DumpOptions options, Mvcc.EditRules rules, TransactionLimits limits,
+        CliContext context)
+    {
+        var name = parsed.GetRequiredValue(_file);
+        var stripped = parsed.GetValue(_strip) ?? "";
+        if (file is not null)
+        {
+            options = options with { SkipsLeased = !rules.IncludesLeased, AzurePrefix = stripped };
+            return new DumpReader(file, name, options, limits, context);
+        }
+
+        var prefix = SettingNames.AsFolder(ArgumentBytes.Of(parsed.GetValue(_prefix) ?? ""));
+        return new DirectoryReader(name, new(rules, prefix, ArgumentBytes.Of(stripped)), limits, context);
+    }
+
+    private async Task<ImportRequest> PrepareAsync(
+        ParseResult parsed, ClientCall call, PairReader reader, Mvcc.EditRules rules,
         CancellationToken cancellationToken)
     {
         var (prunes, isDryRun) = (parsed.GetValue(_prune), parsed.GetValue(_dryRun));
-        var prefix = reader.Format.CompletePrefix(ArgumentBytes.Of(parsed.GetValue(_prefix) ?? ""));
-        var stripped = parsed.GetValue(_strip) is { } text ? ArgumentBytes.Of(text) : null;
+        var typed = ArgumentBytes.Of(parsed.GetValue(_prefix) ?? "");
+        var prefix = reader.OmitsPrefix ? SettingNames.AsFolder(typed) : typed;
+        EditFlags.ValidateExclusions(rules, prefix);
+        var stripsItself = reader is DumpReader { Format: DumpFormat.Azure };
+        var stripped = !stripsItself && parsed.GetValue(_strip) is { } text ? ArgumentBytes.Of(text) : null;
         var source = new ImportSource(reader, prefix, stripped);
         source.Load(cancellationToken);
+
+        // The user may have stored a secret in place of a reference to it.
+        var withheld = reader.Withheld.Select(name => (byte[])[.. prefix, .. Encoding.UTF8.GetBytes(name)]);
+        rules = new([.. rules.Listed, .. withheld.Select(static key => new Mvcc.KeySpan(key))], rules.IncludesLeased);
         await (prunes ? Task.CompletedTask : ListLeftovers.WarnAsync(call, reader, source, rules, cancellationToken));
         var lacksSlash = ImportPrefixes.Check(reader, source, prefix, stripped);
         reader.Accept(prunes ? _prune.Name : null);
-        var pruned = prunes ? PruneScope.Of(prefix, source.Keys, isConfirmed: parsed.GetValue(_all)) : null;
-        var scope = KeyRange.Prefix(prefix);
-        if (rules.FindStray(new Mvcc.KeySpan(scope.Key.Memory, scope.End.Memory)) is { } stray)
-        {
-            throw CommandException.Usage(
-                $"the exclusion {ImportSource.Quote(stray.Key.Span)} is outside {ImportSource.Quote(prefix)}; give the "
-                + "full key or prefix");
-        }
-
         if (lacksSlash && !isDryRun && !parsed.GetValue(_yes))
         {
             await ConfirmationPrompt.At(call.Context).AskToContinueAsync(call, cancellationToken);
         }
 
-        return await new Importer(call, reader, source, rules)
+        return new ImportRequest(reader, source, rules)
         {
-            Pruned = pruned,
+            Pruned = prunes ? PruneScope.Of(prefix, source.Keys, isConfirmed: parsed.GetValue(_all)) : null,
             IsDryRun = isDryRun,
             MustBeAtomic = parsed.GetValue(_atomic),
-        }.RunAsync(cancellationToken);
+        };
     }
 }

@@ -47,11 +47,12 @@ internal sealed class ImportPlan(ImportSource source, Mvcc.EditRules rules, KeyR
 
     /// <summary>Fills the plan. The server decides which of the differing keys are skipped.</summary>
     public async Task CompareAsync(
-        ITransactionReader store, KeyRange[] reads, ClientCall call, CancellationToken cancellationToken)
+        Func<KeyRange, IAsyncEnumerable<KeyValue>> scan, KeyRange[] reads, ClientCall call,
+        CancellationToken cancellationToken)
     {
         var classifier = new ImportClassifier(call, rules.IncludesLeased);
         List<(ImportChange Change, long Revision)> pending = [];
-        await foreach (var (key, stored, wanted) in MergeAsync(store, reads, call.Context, cancellationToken))
+        await foreach (var (key, stored, wanted) in MergeAsync(scan, reads, call.Context, cancellationToken))
         {
             if (!rules.Selects(key))
             {
@@ -136,14 +137,14 @@ internal sealed class ImportPlan(ImportSource source, Mvcc.EditRules rules, KeyR
 
     // Pairs the file's keys with the stored ones, in key order.
     private async IAsyncEnumerable<(byte[] Key, KeyValue? Stored, ImportKey? Wanted)> MergeAsync(
-        ITransactionReader store, KeyRange[] reads, CliContext context,
+        Func<KeyRange, IAsyncEnumerable<KeyValue>> scan, KeyRange[] reads, CliContext context,
         [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         using var progress = new ProgressDisplay(context);
         var (keys, next, bytes) = (source.Keys, 0, 0L);
         foreach (var range in reads)
         {
-            await foreach (var stored in store.ScanAsync(range, cancellationToken: cancellationToken))
+            await foreach (var stored in scan(range).WithCancellation(cancellationToken))
             {
                 for (; next < keys.Count && stored.Key.Span.SequenceCompareTo(keys[next].Key) > 0; next++)
                 {

@@ -7,7 +7,7 @@ namespace Quorate.Cli.Ctl.Dumps;
 internal static class ImportPrefixes
 {
     /// <summary>Adds the warnings that a copy would get to the reader. Returns whether a slash is missing.</summary>
-    public static bool Check(DumpReader reader, ImportSource source, byte[] prefix, byte[]? stripped)
+    public static bool Check(PairReader reader, ImportSource source, byte[] prefix, byte[]? stripped)
     {
         if (source.JoinsPrefix)
         {

@@ -11,6 +11,8 @@ internal sealed class ImportReport(ImportPlan plan, long revision, bool isAtomic
     private readonly int _added = plan.Changes.Count(change => change.Old is null);
     private readonly int _deleted = plan.Changes.Count(change => change.New is null);
 
+    public bool HasChanges => plan.Changes.Count > 0;
+
     private int Changed => plan.Changes.Count - _added - _deleted;
 
     public void Print(ClientCall call, IEnumerable<string> warnings, CancellationToken cancellationToken)

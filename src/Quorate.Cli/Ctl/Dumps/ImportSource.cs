@@ -20,7 +20,7 @@ internal sealed record ImportKey(byte[] Key, Guid Hash, int Length, uint Line) :
 }
 
 /// <summary>Reads a file's key/value pairs, and maps each key to the key that it will have in the store.</summary>
-internal sealed class ImportSource(DumpReader reader, byte[] prefix, byte[]? stripped)
+internal sealed class ImportSource(PairReader reader, byte[] prefix, byte[]? stripped)
 {
     private readonly List<ImportKey> _keys = [];
     private readonly Dictionary<Bytes, long> _leases = [];
@@ -45,13 +45,16 @@ internal sealed class ImportSource(DumpReader reader, byte[] prefix, byte[]? str
 
     public static string Quote(ReadOnlySpan<byte> bytes) => QuotedBytes.Write(bytes, onlyAscii: false);
 
+    public static string LacksPrefix(long line, byte[] key) =>
+        $"{DumpNotes.At(line)}the key {Quote(key)} does not start with --strip-prefix";
+
     /// <summary>The lease that a key had when the file was written; 0 if it had none.</summary>
     public long LeaseOf(byte[] key) => _leases.GetValueOrDefault(key);
 
     /// <summary>Validates the whole file and fills <see cref="Keys"/>.</summary>
     public void Load(CancellationToken cancellationToken)
     {
-        if (stripped is null && prefix is not [] && !reader.Format.HoldsSettings() && HasPrefix(cancellationToken))
+        if (stripped is null && prefix is not [] && !reader.OmitsPrefix && HasPrefix(cancellationToken))
         {
             _stripped = prefix;
         }
@@ -130,7 +133,7 @@ internal sealed class ImportSource(DumpReader reader, byte[] prefix, byte[]? str
     private IEnumerable<DumpPair> Read(string title, CancellationToken cancellationToken) =>
         reader.Read(title, cancellationToken).Select(pair => pair.Key.AsSpan().StartsWith(_stripped)
             ? pair with { Key = [.. prefix, .. pair.Key.AsSpan(_stripped.Length)] }
-            : throw reader.Fault($"line {pair.Line}: the key {Quote(pair.Key)} does not start with --strip-prefix"));
+            : throw reader.Fault(LacksPrefix(pair.Line, pair.Key)));
 
     // Whether the file's keys already start with the prefix, as exported keys do. If so, the prefix is not added again.
     private bool HasPrefix(CancellationToken cancellationToken) =>

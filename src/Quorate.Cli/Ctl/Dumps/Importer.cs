@@ -6,22 +6,13 @@ namespace Quorate.Cli.Ctl.Dumps;
 /// Compares a file with the store and writes the differences. If the reads and writes fit in one commit, they form one
 /// transaction, so concurrent imports never leave a mix of their files.
 /// </summary>
-internal sealed class Importer(ClientCall call, DumpReader reader, ImportSource source, Mvcc.EditRules rules)
+internal sealed class Importer(ClientCall call, ImportRequest request)
 {
-    private const int AttemptsMax = 10;
-
     private static readonly TransactionOptions Options =
         new() { TimeLimit = Timeout.InfiniteTimeSpan, Label = "import" };
 
     private int? _lastFingerprint;
     private bool _isPlanStable;
-
-    /// <summary>The range in which keys that are missing from the file are deleted; null to delete none.</summary>
-    public PruneScope? Pruned { get; init; }
-
-    public bool IsDryRun { get; init; }
-
-    public bool MustBeAtomic { get; init; }
 
     public async Task<ImportReport> RunAsync(CancellationToken cancellationToken)
     {
@@ -33,11 +24,11 @@ internal sealed class Importer(ClientCall call, DumpReader reader, ImportSource 
                 // that keeps changing hands could still defeat every attempt on a large prefix. If such a conflict left
                 // the plan as it was, depend only on the keys to write.
                 var isNarrow = attempt > 3 && _isPlanStable;
-                var options = Options with { HasPriority = attempt > 2 && !IsDryRun && !isNarrow };
+                var options = Options with { HasPriority = attempt > 2 && !request.IsDryRun && !isNarrow };
                 return await AttemptAsync(options, isNarrow, cancellationToken);
             }
-            catch (QuorateException e) when (
-                attempt < AttemptsMax && e.Reason is QuorateErrorReason.Conflict or QuorateErrorReason.Compacted)
+            catch (QuorateException e) when (attempt < ImportRequest.AttemptsMax
+                && e.Reason is QuorateErrorReason.Conflict or QuorateErrorReason.Compacted)
             {
                 // The failed transaction wrote nothing, so retry it.
             }
@@ -48,19 +39,17 @@ internal sealed class Importer(ClientCall call, DumpReader reader, ImportSource 
         TransactionOptions options, bool isNarrow, CancellationToken cancellationToken)
     {
         await using var transaction = await call.OpenAsync(options, cancellationToken);
-        var plan = new ImportPlan(source, rules, Pruned?.Keys, IsDryRun);
+        var plan = request.NewPlan();
         var reads = plan.ChooseReads(needsOneRange: options.HasPriority);
-        await plan.CompareAsync(isNarrow ? transaction.Weak : transaction, reads, call, cancellationToken);
+        var store = isNarrow ? transaction.Weak : transaction;
+        await plan.CompareAsync(
+            keys => store.ScanAsync(keys, cancellationToken: cancellationToken), reads, call, cancellationToken);
         (_isPlanStable, _lastFingerprint) = (plan.Fingerprint == _lastFingerprint, plan.Fingerprint);
-        Pruned?.Validate(plan);
-        var (limits, bytes) = (reader.Limits, plan.ComputeWriteBytes(reader.Limits));
+        var limits = request.Reader.Limits;
+        var bytes = plan.ComputeWriteBytes(limits);
         var batches = new DumpBatches(limits, plan.Changes.Count, bytes);
-        if (MustBeAtomic && !batches.IsAtomic)
-        {
-            throw reader.Fault(batches.TooLarge);
-        }
-
-        if (!IsDryRun && plan.Changes.Count > 0)
+        request.Validate(plan, batches);
+        if (!request.IsDryRun && plan.Changes.Count > 0)
         {
             reads = isNarrow ? [.. plan.Changes.Select(change => change.Key)] : reads;
             var fitsWithReads = bytes + reads.Sum(keys => DumpWrite.SizeOf(keys, limits)) <= limits.CommitBytes;
@@ -86,6 +75,6 @@ internal sealed class Importer(ClientCall call, DumpReader reader, ImportSource 
             });
         }
 
-        return new ImportReport(plan, transaction.Basis!.Revision, batches.IsAtomic, IsDryRun);
+        return new ImportReport(plan, transaction.Basis!.Revision, batches.IsAtomic, request.IsDryRun);
     }
 }

@@ -1,4 +1,6 @@
 using System.Text.Json;
+using Quorate.Cli.Ctl.Dumps.Azure;
+using Quorate.Cli.Text;
 
 namespace Quorate.Cli.Ctl.Dumps;
 
@@ -8,7 +10,21 @@ namespace Quorate.Cli.Ctl.Dumps;
 internal static class JsonShape
 {
     /// <exception cref="InvalidDataException">The format is ambiguous, or the file is an error response.</exception>
-    public static DumpFormat Detect(JsonTokens json, DumpOptions options)
+    public static DumpFormat Detect(Stream file, long bytesMax, DumpOptions options)
+    {
+        using (var start = TextEncoding.Open(file))
+        {
+            if (AzureShape.Matches(new JsonTokens(start, bytesMax)))
+            {
+                return DumpFormat.Azure;
+            }
+        }
+
+        using var text = TextEncoding.Open(file);
+        return Detect(new JsonTokens(text, bytesMax), options);
+    }
+
+    private static DumpFormat Detect(JsonTokens json, DumpOptions options)
     {
         if (json.Read() != JsonTokenType.StartObject)
         {

@@ -48,6 +48,8 @@ internal sealed partial class LikeFile
             DumpFormat.Properties => PropertiesDump.Read(lines, options.Document, notes),
             DumpFormat.Yaml => NestedReader.ReadYaml(file, options.Document, notes),
             DumpFormat.Nested => NestedReader.ReadJson(new JsonTokens(new StringReader(content), BytesMax), notes),
+            DumpFormat.Azure => throw new InvalidDataException(
+                "it is an export of Azure App Configuration, which can be imported but not written"),
             _ => throw new InvalidDataException(
                 "it is not nested JSON, YAML, .env or properties; if it is, name the format with --format"),
         })
@@ -86,6 +88,8 @@ internal sealed partial class LikeFile
             throw Fault(name, e.Message);
         }
     }
+
+    public bool Has(string name) => _entries.Exists(entry => entry.Setting.Name == name);
 
     /// <summary>Warns about the settings of this file that are not stored.</summary>
     /// <exception cref="CommandException">So many are missing that the prefix is probably wrong.</exception>

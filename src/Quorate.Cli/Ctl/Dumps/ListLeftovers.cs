@@ -17,10 +17,10 @@ internal static partial class ListLeftovers
     private const int SingleReadsMax = 128;
 
     public static async Task WarnAsync(
-        ClientCall call, DumpReader reader, ImportSource source, Mvcc.EditRules rules,
+        ClientCall call, PairReader reader, ImportSource source, Mvcc.EditRules rules,
         CancellationToken cancellationToken)
     {
-        var lists = reader.Format.HoldsSettings() ? FindLists(source) : [];
+        var lists = reader.HoldsSettings ? FindLists(source) : [];
         if (lists.Count == 0)
         {
             return;
@@ -41,8 +41,8 @@ internal static partial class ListLeftovers
                 }
             }
         }
-        catch (QuorateException e) when (
-            e.Reason is QuorateErrorReason.PermissionDenied or QuorateErrorReason.Compacted)
+        catch (QuorateException e) when (e.Reason is QuorateErrorReason.PermissionDenied
+            or QuorateErrorReason.Compacted or QuorateErrorReason.Unsupported)
         {
             var (line, cause) = (lists.Values.Min(list => list.Line), TablePrinter.Printable(e.Message));
             reader.Warn(line, $"stored lists may keep items that the file lacks; they cannot be read: {cause}");

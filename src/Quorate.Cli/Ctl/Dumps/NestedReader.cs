@@ -16,14 +16,17 @@ internal static class NestedReader
         + "`export --like` restores them. To keep such names for an application, store the whole document as JSON in "
         + "one key with `put KEY < FILE`, and read it with ConfigurationValueParsers.Json";
 
-    public static IEnumerable<DumpPair> ReadJson(JsonTokens json, DumpNotes notes)
+    /// <param name="json">The document.</param>
+    /// <param name="notes">Receives the warnings.</param>
+    /// <param name="path">The name of the setting whose value the document is; null for a whole file.</param>
+    public static IEnumerable<DumpPair> ReadJson(JsonTokens json, DumpNotes notes, string? path = null)
     {
-        if (json.Read() is not (JsonTokenType.StartObject or JsonTokenType.StartArray))
+        if (json.Read() is not (JsonTokenType.StartObject or JsonTokenType.StartArray) && path is null)
         {
             throw new InvalidDataException($"line {json.Line}: expected a JSON object");
         }
 
-        foreach (var pair in Flatten(json, path: null, notes))
+        foreach (var pair in Flatten(json, path, notes))
         {
             yield return pair;
         }

@@ -54,6 +54,14 @@ internal static partial class PropertiesDump
                 continue;
             }
 
+            if (ForeignFormats.IsSection(start))
+            {
+                notes.Warn(
+                    line,
+                    "properties have no sections, so this line is stored as a key; if the file is TOML or INI, "
+                    + ForeignFormats.StoreWhole);
+            }
+
             (isChosen, startsDocument) = (startsDocument ? choice.Enter(line) : isChosen, false);
             var pair = Parse(JoinLines(start, text, line), line, notes);
             hasConditions |= pair.Key.AsSpan().StartsWith("spring.config.activate."u8);

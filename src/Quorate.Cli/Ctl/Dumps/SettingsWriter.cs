@@ -31,6 +31,9 @@ internal sealed class SettingsWriter(DumpFormat format, DumpOptions options, Lik
             : value;
     }
 
+    /// <summary>Whether the file of <c>--like</c> has a setting, even if its key looks like a folder.</summary>
+    public bool Expects(string name) => like?.Has(name) == true;
+
     public void Write(List<ExportedSetting> settings, Stream file)
     {
         settings = options.Separator is { } separator ? Rename(settings, separator) : settings;

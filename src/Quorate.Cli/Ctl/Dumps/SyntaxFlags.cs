@@ -25,8 +25,16 @@ internal sealed class SyntaxFlags
 
     public Option<bool> NoHeader { get; } = new("--no-header") { Description = "The first CSV row holds data." };
 
+    public Option<string[]> Label { get; } = new("--label")
+    {
+        HelpName = "NAME",
+        Description = "The label to read from an Azure export; '' means no label. Repeat it to let a later label "
+            + "override an earlier one.",
+    };
+
     public DumpOptions Apply(ParseResult parsed, DumpOptions options)
     {
+        options = options with { Labels = [.. (parsed.GetValue(Label) ?? []).Select(ReadLabel)] };
         if (parsed.GetResult(Document) is { Implicit: false })
         {
             options = parsed.GetValue(Document) is > 0 and var number
@@ -54,5 +62,13 @@ internal sealed class SyntaxFlags
     {
         "" or ['-', '-', _, ..] => throw CommandException.Usage($"{option.Name} needs a value"),
         var value => value,
+    };
+
+    // Azure's own tools write the absence of a label as \0.
+    private static string ReadLabel(string label) => label switch
+    {
+        ['-', '-', _, ..] => throw CommandException.Usage("--label needs a value"),
+        @"\0" => "",
+        _ => label,
     };
 }

@@ -23,14 +23,18 @@ internal static class DiffCommand
         var to = PointOption.Create("--to", "The point to compare to. [default: now]");
         var keysOnly = new Option<bool>("--keys-only") { Description = "Do not print values." };
         var options = new ClientOptions(context) { FailsOverEarly = true };
-        var command = new Command("diff", "Compare two prefixes, or two points in history.") { from, to, keysOnly };
+        var exitCode = new ExitCodeFlag(dryRun: null);
+        var command = new Command("diff", "Compare two prefixes, or two points in history.")
+        {
+            from, to, keysOnly, exitCode.Option,
+        };
         prefix.AddTo(command);
         command.Arguments.Add(other);
         options.AddTo(command);
         ClientCommand.SetBody(command, options, context, async (parsed, call, cancellationToken) =>
         {
             var (keys, before, after) = (prefix.Read(parsed)!.Value, parsed.GetValue(from), parsed.GetValue(to));
-            await ((parsed.GetValue(other), before) switch
+            var count = await ((parsed.GetValue(other), before) switch
             {
                 (null, { } point) => CompareHistoryAsync(point),
                 (null, null) => throw CommandException.Usage(
@@ -40,52 +44,60 @@ internal static class DiffCommand
                 ([_, ..] name, _) when keys != KeyRange.All => ComparePrefixesAsync(ArgumentBytes.Of(name)),
                 _ => throw CommandException.Usage("the two prefixes must not be empty"),
             });
-            return ExitCodes.Ok;
+            return exitCode.Of(parsed, differs: count > 0);
 
-            async Task CompareHistoryAsync(HistoryPoint point)
+            async Task<long> CompareHistoryAsync(HistoryPoint point)
             {
                 var diff = await call.AskAsync(
                     client => client.History.DiffAsync(
                         keys, point, after ?? HistoryPoint.Now, parsed.GetValue(keysOnly), cancellationToken),
                     cancellationToken);
-                await PrintAsync(call, diff, $"revision {diff.FromRevision} to {diff.ToRevision}", warns: false);
+                return await PrintAsync(call, diff, $"revision {diff.FromRevision} to {diff.ToRevision}", warns: false);
             }
 
-            async Task ComparePrefixesAsync(Bytes name)
+            async Task<long> ComparePrefixesAsync(Bytes name)
             {
                 var first = PrefixComparison.AsFolder(keys);
                 var second = PrefixComparison.AsFolder(keys.IsOneKey ? name : KeyRange.Prefix(name));
                 var diff = await PrefixComparison.RunAsync(
                     call, first, second, parsed.GetValue(keysOnly), cancellationToken);
                 var sides = $"{DiffPrinter.Quote(first.Key)} to {DiffPrinter.Quote(second.Key)}";
-                await PrintAsync(call, diff, sides, warns: true);
+                return await PrintAsync(call, diff, sides, warns: true);
             }
         });
         return command;
     }
 
-    private static async Task PrintAsync(ClientCall call, DiffAnswer diff, string sides, bool warns)
+    // Returns the number of differences that it has seen.
+    private static async Task<long> PrintAsync(ClientCall call, DiffAnswer diff, string sides, bool warns)
     {
+        var count = 0L;
+        var differences = diff.Differences.Select(difference =>
+        {
+            count++;
+            return difference;
+        });
         if (call.WantsJson)
         {
-            await ChangesJson.PrintAsync(call, diff.Header, diff.Differences, ChangesJson.Write, json =>
+            await ChangesJson.PrintAsync(call, diff.Header, differences, ChangesJson.Write, json =>
             {
                 json.WriteNumber("from_revision", diff.FromRevision);
                 json.WriteNumber("to_revision", diff.ToRevision);
             });
-            return;
+            return count;
         }
 
-        var (printer, count) = (new DiffPrinter(call), 0L);
-        await foreach (var difference in diff.Differences.TakeWhile(_ => !call.Context.IsOutputClosed()))
+        var printer = new DiffPrinter(call);
+        await foreach (var difference in differences.TakeWhile(_ => !call.Context.IsOutputClosed()))
         {
             printer.Print(difference, warns);
-            count++;
         }
 
         if (call.WantsTable)
         {
             printer.Line($"{Plural.Of(count, "difference")} from {sides}");
         }
+
+        return count;
     }
 }

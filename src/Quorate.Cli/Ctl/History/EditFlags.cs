@@ -27,11 +27,34 @@ internal sealed class EditFlags
         Description = "Also edit keys with a lease. This can take a lock from its holder.",
     };
 
+    /// <summary>Rejects an exclusion that has no effect, because it is probably mistyped.</summary>
+    /// <exception cref="CommandException">One is outside the prefix, or is the next flag.</exception>
+    public static void ValidateExclusions(Mvcc.EditRules rules, byte[] prefix)
+    {
+        if (rules.Listed.Any(static span => span.Key.Span.StartsWith("--"u8)))
+        {
+            throw CommandException.Usage("an exclusion needs a value, but is followed by another flag");
+        }
+
+        var scope = KeyRange.Prefix(prefix);
+        if (rules.FindStray(new Mvcc.KeySpan(scope.Key.Memory, scope.End.Memory)) is { } stray)
+        {
+            throw CommandException.Usage(
+                $"the exclusion {DiffPrinter.Quote(stray.Key)} is outside {DiffPrinter.Quote(prefix)}; give the full "
+                + "key or prefix");
+        }
+    }
+
     public void AddTo(Command command)
+    {
+        AddExclusionsTo(command);
+        command.Options.Add(_includeLeased);
+    }
+
+    public void AddExclusionsTo(Command command)
     {
         command.Options.Add(_prefixes);
         command.Options.Add(_keys);
-        command.Options.Add(_includeLeased);
     }
 
     /// <exception cref="CommandException">An exclusion is empty.</exception>

@@ -24,16 +24,16 @@ internal sealed class KvLoadCommand : ReplCommand
     public override Command Syntax => field ??= new("kvload", "Load keys and values from a file.")
     {
         _wipe, _atomic, _text, _base64, _format, _flags.Document, _flags.Dialect, _flags.Separator, _flags.KeyColumn,
-        _flags.ValueColumn, _flags.NoHeader, _file,
+        _flags.ValueColumn, _flags.NoHeader, _flags.Label, _file,
     };
 
     /// <inheritdoc/>
     public override string Details =>
         """
-        Reads what kvsave writes, nested JSON, YAML, .env, and the JSON of etcdctl and
-        Consul. The whole file is checked before anything changes. It is committed in
-        one transaction if it fits, and otherwise in batches. In an open transaction
-        it joins that transaction.
+        Reads what kvsave writes, nested JSON, YAML, .env, and the JSON of etcdctl,
+        Consul and Azure. The whole file is checked before anything changes. It is
+        committed in one transaction if it fits, and otherwise in batches. In an open
+        transaction it joins that transaction.
         """;
 
     /// <inheritdoc/>
@@ -72,6 +72,11 @@ internal sealed class KvLoadCommand : ReplCommand
         if (!batches.IsAtomic && (parsed.GetValue(_atomic) || session.Transactions.Current is not null))
         {
             throw reader.Fault($"{batches.TooLarge} and run kvload outside a transaction");
+        }
+
+        if (wipe is not [] && reader.Withheld.Any())
+        {
+            throw reader.Fault("-R would delete its Key Vault secrets too; use `quorate import --prune`");
         }
 
         reader.Accept(wipe is [] ? null : _wipe.Name);

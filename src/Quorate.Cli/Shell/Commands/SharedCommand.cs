@@ -77,9 +77,11 @@ internal sealed class SharedCommand(Command syntax, string examples, params stri
         ParseResult parsed, ReplSession session, CancellationToken cancellationToken)
     {
         var action = (ClientCommand)parsed.CommandResult.Command.Action!;
-        if (await action.RunAsync(parsed, session.Call.Options, session.Notation, cancellationToken) != ExitCodes.Ok)
+        var code = await action.RunAsync(parsed, session.Call.Options, session.Notation, cancellationToken);
+        if (code != ExitCodes.Ok)
         {
-            throw new CommandException($"{parsed.CommandResult.Command.Name} did not succeed at every endpoint");
+            var cause = code == ExitCodes.Differs ? "found differences" : "did not succeed at every endpoint";
+            throw new CommandException($"{parsed.CommandResult.Command.Name} {cause}");
         }
     }
 
