@@ -85,6 +85,7 @@ public sealed class HelpTests
     [InlineData("put", "quorate put KEY [VALUE] [options]")]
     [InlineData("compact", "quorate compact [REVISION] [options]")]
     [InlineData("lock", "quorate lock NAME [COMMAND...] [options]")]
+    [InlineData("exec", "quorate exec PREFIX... [options] -- COMMAND...")]
     [InlineData("member add", "quorate member add NAME --peer-urls URL,... [options]")]
     [InlineData("member", "quorate member COMMAND [options]")]
     [InlineData("leader", "quorate leader [options]\n  quorate leader COMMAND [options]")]

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.CommandLine.Invocation;
 using Quorate.Cli.Ctl;
+using Quorate.Cli.Ctl.Exec;
 using Quorate.Cli.Errors;
 using Quorate.Cli.Platform;
 using Quorate.Cli.Serve;
@@ -93,6 +94,7 @@ internal sealed class HelpPrinter(CliContext context) : SynchronousCommandLineAc
                 .. Visible(command.Arguments).Select(HelpSyntax.Of),
                 .. command.Options.Where(option => option.Required).Select(HelpSyntax.Of),
                 .. Visible(command.Options).Where(option => !option.Required).Take(1).Select(_ => "[options]"),
+                .. command.Name == ExecCommand.Name ? ["-- COMMAND..."] : Array.Empty<string>(),
             ];
             _help.Paragraph(string.Join(' ', words), $"{Indent}{invocation} ");
         }

@@ -20,7 +20,7 @@ public sealed class SuggestedCommandTests(RealNode otherCluster) : IClassFixture
     // Any client command that is not listed here counts as a change.
     private static readonly string[] ChangeNothing =
     [
-        "alarm list", "endpoint hashkv", "export", "get", "history", "leader", "member list", "policy list",
+        "alarm list", "endpoint hashkv", "export", "get", "history", "leader", "locks", "member list", "policy list",
         "role get", "role list", "shell", "snapshot save", "status", "user get", "user list", "watch",
     ];
 

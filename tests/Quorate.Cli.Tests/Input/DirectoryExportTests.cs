@@ -111,6 +111,20 @@ public sealed class DirectoryExportTests : InputFixture
         Assert.Equal($"out/a=new|out/{name}=new|outside/file=untouched", Describe(Home));
     }
 
+    [TheoryNeeding(Needs.Unix)]
+    [InlineData("--exclude-key=app/link")]
+    [InlineData("--exclude=app/link/")]
+    public async Task Excluded_link_to_a_folder_is_not_pruned(string exclusion)
+    {
+        Directory.CreateDirectory(Target);
+        var link = Directory.CreateSymbolicLink(Path.Combine(Target, "link"), Home);
+        await PutAsync("a");
+
+        var run = await ExportAsync("--prune", exclusion);
+
+        Assert.Equal((0, true), (run.ExitCode, Directory.Exists(link.FullName)));
+    }
+
     [Fact]
     public async Task Files_are_deleted_only_on_request_and_unchanged_ones_are_not_touched()
     {

@@ -17,8 +17,8 @@ internal sealed class ExecCommand
 
     private readonly Argument<string[]> _prefixes = new("PREFIX")
     {
-        Description = "The folders to read, followed by -- COMMAND ARGS. With app/, the key app/Smtp/Host becomes the "
-            + "variable Smtp__Host. A later folder overrides an earlier one.",
+        Description = "The folders to read. With app/, the key app/Smtp/Host becomes the variable Smtp__Host. A "
+            + "later folder overrides an earlier one.",
         Arity = ArgumentArity.OneOrMore,
     };
 
@@ -73,7 +73,7 @@ internal sealed class ExecCommand
     {
         if (parsed.GetValue(_command) is not [_, ..] words)
         {
-            throw CommandException.Usage("COMMAND is missing; put -- before it, as in `quorate exec app/ -- ./server`");
+            throw CommandException.Usage("COMMAND is missing; put -- between the prefixes and the command");
         }
 
         if (parsed.GetValue(_settle) is not null && !parsed.GetValue(_restart))

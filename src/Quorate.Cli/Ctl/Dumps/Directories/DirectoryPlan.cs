@@ -108,13 +108,11 @@ internal sealed class DirectoryPlan
         foreach (var entry in DirectoryEntries.Of(directory))
         {
             var name = folder + entry.Name;
-            var isFolder = Directory.Exists(entry.FullName);
-            var isIncluded = isFolder ? pruned.IncludesFolder(name) : pruned.IncludesFile(name);
-            if (!isIncluded || DirectoryEntries.IsGit(entry.Name))
+            if (!pruned.Includes(name, entry) || DirectoryEntries.IsGit(entry.Name))
             {
                 _kept.UnionWith(FileNames.FoldersOf(name).Append(name));
             }
-            else if (isFolder && entry.LinkTarget is null)
+            else if (entry is DirectoryInfo { LinkTarget: null })
             {
                 Survey(entry.FullName, $"{name}/", pruned);
             }

@@ -75,16 +75,13 @@ internal sealed class DirectoryReader(
             foreach (var entry in DirectoryEntries.Of(directory).Where(static one => !DirectoryEntries.IsGit(one.Name)))
             {
                 var relative = folder + entry.Name;
-                var isLink = entry.LinkTarget is not null;
-                var isFolder = Directory.Exists(entry.FullName);
-                var isIncluded = isFolder ? selection.IncludesFolder(relative) : selection.IncludesFile(relative);
-                if (!isIncluded)
+                if (!selection.Includes(relative, entry))
                 {
                     continue;
                 }
 
-                var path = isLink ? Follow(root, entry.FullName, relative) : entry.FullName;
-                if (!isFolder)
+                var path = entry.LinkTarget is null ? entry.FullName : Follow(root, entry.FullName, relative);
+                if (!Directory.Exists(path))
                 {
                     files.Add((relative, path));
                 }

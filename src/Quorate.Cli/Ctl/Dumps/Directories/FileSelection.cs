@@ -9,10 +9,18 @@ namespace Quorate.Cli.Ctl.Dumps.Directories;
 /// <param name="Stripped">The start of a file's name that its key does not have.</param>
 internal sealed record FileSelection(Mvcc.EditRules Rules, byte[] Prefix, byte[] Stripped)
 {
-    public bool IncludesFile(string name) => KeyOf(name) is not { } key || Rules.Selects(key);
+    /// <summary>A link to a folder can be excluded either by its own key or as a folder.</summary>
+    public bool Includes(string name, FileSystemInfo entry) => entry switch
+    {
+        DirectoryInfo { LinkTarget: null } => IncludesFolder(name),
+        DirectoryInfo => IncludesFolder(name) && IncludesFile(name),
+        _ => IncludesFile(name),
+    };
 
-    /// <summary>Whether any file in a folder can be included.</summary>
-    public bool IncludesFolder(string name)
+    private bool IncludesFile(string name) => KeyOf(name) is not { } key || Rules.Selects(key);
+
+    // Whether any file in a folder can be included.
+    private bool IncludesFolder(string name)
     {
         if (KeyOf($"{name}/") is not { } key)
         {
