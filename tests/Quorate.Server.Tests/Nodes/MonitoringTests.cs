@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Globalization;
+using System.Text;
 using Grpc.Core;
 using Quorate.Node;
 using Quorate.Protocol;
@@ -162,7 +163,9 @@ public sealed class MonitoringTests(GrpcNode node) : IClassFixture<GrpcNode>
 
         page.Histogram("t", "Times.", times);
 
-        var series = Parse(await page.PrintAsync(CancellationToken.None));
+        using var text = new MemoryStream();
+        await page.PrintAsync(text, CancellationToken.None);
+        var series = Parse(Encoding.UTF8.GetString(text.ToArray()));
         Assert.Equal(
             [.. Durations.Bounds.Select(static (_, at) => (2.0 * at) + 1), times.Count],
             series.Where(static one => one.Key.Contains("bucket")).Select(static one => one.Value));

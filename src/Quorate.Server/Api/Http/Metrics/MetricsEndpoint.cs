@@ -1,5 +1,6 @@
+using System.Buffers;
+using System.IO.Pipelines;
 using System.Net;
-using System.Text;
 using Microsoft.AspNetCore.Http;
 using Quorate.Server.Services;
 
@@ -11,6 +12,10 @@ internal sealed class MetricsEndpoint(
 {
     private const int PagesOverBudgetMax = 32;
 
+    // A page is built in pooled buffers. One array of its size would cause full garbage collections.
+    private static readonly PipeOptions Pooled = new(pauseWriterThreshold: 0, minimumSegmentSize: 64 << 10);
+
+    private readonly Lazy<RpcCounters> _rpcs = new(static () => new RpcCounters());
     private readonly EvictingLimit _overBudget = new(PagesOverBudgetMax);
     private volatile int _lastPageBytes = 256 << 10;
 
@@ -38,14 +43,35 @@ internal sealed class MetricsEndpoint(
             return;
         }
 
-        var text = await BuildPageAsync(http.RequestAborted);
-        _lastPageBytes = text.Length;
-        http.Response.ContentType = "text/plain; version=0.0.4; charset=utf-8";
-        http.Response.ContentLength = text.Length;
-        await ResponseWrites.WriteAsync(http, text, text.Length, http.RequestAborted);
+        var buffer = new Pipe(Pooled);
+        try
+        {
+            await using (var output = buffer.Writer.AsStream())
+            {
+                await BuildPage().PrintAsync(output, http.RequestAborted);
+                await _rpcs.Value.PrintAsync(metrics.Methods, output, http.RequestAborted);
+            }
+
+            await WriteAsync(http, (await buffer.Reader.ReadAsync()).Buffer);
+        }
+        finally
+        {
+            await buffer.Reader.CompleteAsync();
+        }
     }
 
-    private async Task<byte[]> BuildPageAsync(CancellationToken cancellationToken)
+    private async Task WriteAsync(HttpContext http, ReadOnlySequence<byte> text)
+    {
+        _lastPageBytes = (int)text.Length;
+        http.Response.ContentType = "text/plain; version=0.0.4; charset=utf-8";
+        http.Response.ContentLength = text.Length;
+        foreach (var piece in text)
+        {
+            await ResponseWrites.WriteAsync(http, piece, text.Length, http.RequestAborted);
+        }
+    }
+
+    private MetricsPage BuildPage()
     {
         var page = new MetricsPage();
         var figures = services.Monitor.FindFigures();
@@ -69,6 +95,6 @@ internal sealed class MetricsEndpoint(
             BackupSeries.Write(page, backups);
         }
 
-        return Encoding.UTF8.GetBytes(await page.PrintAsync(cancellationToken));
+        return page;
     }
 }

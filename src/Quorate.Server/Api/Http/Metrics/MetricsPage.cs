@@ -17,8 +17,8 @@ internal sealed class MetricsPage
     };
 
     private readonly CollectorRegistry _registry = Prometheus.Metrics.NewCustomRegistry();
+    private readonly CollectorRegistry _untyped = Prometheus.Metrics.NewCustomRegistry();
     private readonly MetricFactory _factory;
-    private readonly List<string> _untyped = [];
 
     public MetricsPage() => _factory = Prometheus.Metrics.WithCustomRegistry(_registry);
 
@@ -36,11 +36,8 @@ internal sealed class MetricsPage
     /// Writes a metric whose etcd name contradicts its type: a gauge that ends in <c>_total</c>, or a counter that does
     /// not. Queries depend on the name, and <c>promtool</c> accepts it only if the metric is untyped.
     /// </summary>
-    public void Untyped(string name, string help, double value)
-    {
-        Gauge(name, help, value);
-        _untyped.Add(name);
-    }
+    public void Untyped(string name, string help, double value) =>
+        Prometheus.Metrics.WithCustomRegistry(_untyped).CreateGauge(name, help).Set(value);
 
     /// <summary>Adds recorded durations to a histogram, in seconds.</summary>
     public void Histogram(string name, string help, Durations times, params Label[] labels)
@@ -52,14 +49,17 @@ internal sealed class MetricsPage
         }
     }
 
-    /// <summary>The page in Prometheus's text format.</summary>
-    public async Task<string> PrintAsync(CancellationToken cancellationToken)
+    /// <summary>Writes the page in Prometheus's text format.</summary>
+    public async Task PrintAsync(Stream output, CancellationToken cancellationToken)
     {
-        using var bytes = new MemoryStream();
-        await _registry.CollectAndExportAsTextAsync(bytes, cancellationToken);
-        var text = new StringBuilder(Encoding.UTF8.GetString(bytes.GetBuffer(), 0, (int)bytes.Length));
-        _untyped.ForEach(name => text.Replace($"# TYPE {name} gauge", $"# TYPE {name} untyped"));
-        return text.ToString();
+        await _registry.CollectAndExportAsTextAsync(output, cancellationToken);
+
+        // The library has no untyped metrics, so they are printed as gauges and corrected.
+        using var gauges = new MemoryStream();
+        await _untyped.CollectAndExportAsTextAsync(gauges, cancellationToken);
+        var text = Encoding.UTF8.GetString(gauges.ToArray())
+            .Replace(" gauge\n", " untyped\n", StringComparison.Ordinal);
+        await output.WriteAsync(Encoding.UTF8.GetBytes(text), cancellationToken);
     }
 
     private static string[] NamesOf(Label[] labels) => Array.ConvertAll(labels, static label => label.Name);

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
+using System.IO.Enumeration;
 
 namespace Quorate.Server.Api.Http.Metrics;
 
@@ -7,17 +8,20 @@ namespace Quorate.Server.Api.Http.Metrics;
 internal static class ProcessSeries
 {
     private const string Limits = "/proc/self/limits";
+    private const string MemoryPages = "/proc/self/statm";
+    private const string Descriptors = "/proc/self/fd";
     private const string OpenFiles = "Max open files";
+
+    private static readonly Lazy<long> StartedAt = new(ReadStartTime, LazyThreadSafetyMode.PublicationOnly);
 
     public static void Write(MetricsPage page)
     {
-        using var process = Process.GetCurrentProcess();
-        var startedAt = new DateTimeOffset(process.StartTime).ToUnixTimeSeconds();
-        page.Gauge("process_start_time_seconds", "Process start time, as a Unix timestamp.", startedAt);
+        var usage = File.Exists(MemoryPages) ? ReadUsageFromFiles() : ReadUsage();
+        page.Gauge("process_start_time_seconds", "Process start time, as a Unix timestamp.", StartedAt.Value);
         page.Counter("process_cpu_seconds_total", "Total CPU time used.", Environment.CpuUsage.TotalTime.TotalSeconds);
-        page.Gauge("process_resident_memory_bytes", "Resident memory size.", process.WorkingSet64);
-        page.Gauge("process_virtual_memory_bytes", "Virtual memory size.", process.VirtualMemorySize64);
-        page.Gauge("process_open_fds", "Number of open file descriptors.", process.HandleCount);
+        page.Gauge("process_resident_memory_bytes", "Resident memory size.", usage.ResidentBytes);
+        page.Gauge("process_virtual_memory_bytes", "Virtual memory size.", usage.VirtualBytes);
+        page.Gauge("process_open_fds", "Number of open file descriptors.", usage.OpenFiles);
         if (FindOpenFilesMax() is { } most)
         {
             page.Gauge("process_max_fds", "Limit on open file descriptors.", most);
@@ -39,6 +43,29 @@ internal static class ProcessSeries
         page.Counter(
             "dotnet_gc_pause_seconds_total",
             "Total time paused for garbage collection.", GC.GetTotalPauseDuration().TotalSeconds);
+    }
+
+    private static long ReadStartTime()
+    {
+        using var process = Process.GetCurrentProcess();
+        return new DateTimeOffset(process.StartTime).ToUnixTimeSeconds();
+    }
+
+    private static (long VirtualBytes, long ResidentBytes, int OpenFiles) ReadUsage()
+    {
+        using var process = Process.GetCurrentProcess();
+        return (process.VirtualMemorySize64, process.WorkingSet64, process.HandleCount);
+    }
+
+    // On Linux, the Process class would read a file for each thread, and examine each descriptor.
+    private static (long VirtualBytes, long ResidentBytes, int OpenFiles) ReadUsageFromFiles()
+    {
+        var bytes = Array.ConvertAll(
+            File.ReadAllText(MemoryPages).Split(' ')[..2],
+            static pages => long.Parse(pages, CultureInfo.InvariantCulture) * Environment.SystemPageSize);
+        var descriptors = new FileSystemEnumerable<bool>(
+            Descriptors, static (ref _) => true, new EnumerationOptions { AttributesToSkip = 0 });
+        return (bytes[0], bytes[1], descriptors.Count());
     }
 
     // Only Linux has this file. The soft limit is the first column.

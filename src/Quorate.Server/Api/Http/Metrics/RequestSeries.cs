@@ -118,20 +118,6 @@ internal static class RequestSeries
 
     private static void WriteMethod(MetricsPage page, MethodStats method)
     {
-        (string, string)[] labels =
-            [("grpc_method", method.Name), ("grpc_service", method.Service), ("grpc_type", NameOf(method.Type))];
-        foreach (var code in Enum.GetValues<StatusCode>())
-        {
-            var name = code == StatusCode.Cancelled ? "Canceled" : code.ToString();
-            page.Counter(
-                "grpc_server_handled_total",
-                "Number of RPCs completed, by status code.", method.EndedWith(code), [("grpc_code", name), .. labels]);
-        }
-
-        page.Counter("grpc_server_started_total", "Number of RPCs started.", method.Started, labels);
-        page.Counter(
-            "grpc_server_msg_received_total", "Number of messages received.", method.Received.Messages, labels);
-        page.Counter("grpc_server_msg_sent_total", "Number of messages sent.", method.Sent.Messages, labels);
         page.Counter(
             "etcd_network_client_grpc_received_bytes_total",
             "Bytes received from gRPC clients.", method.Received.Bytes);
@@ -148,7 +134,9 @@ internal static class RequestSeries
                 continue;
             }
 
-            page.Histogram("grpc_server_handling_seconds", "Latency of RPCs, from start to completion.", times, labels);
+            page.Histogram(
+                "grpc_server_handling_seconds", "Latency of RPCs, from start to completion.", times,
+                RpcCounters.LabelsOf(method));
             if (method.Type == MethodType.Unary)
             {
                 page.Histogram(
@@ -157,12 +145,4 @@ internal static class RequestSeries
             }
         }
     }
-
-    private static string NameOf(MethodType type) => type switch
-    {
-        MethodType.Unary => "unary",
-        MethodType.ClientStreaming => "client_stream",
-        MethodType.ServerStreaming => "server_stream",
-        _ => "bidi_stream",
-    };
 }
