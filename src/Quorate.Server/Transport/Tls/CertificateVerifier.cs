@@ -16,6 +16,7 @@ internal sealed class CertificateVerifier
     private readonly ILogger _logger;
     private readonly TimeProvider _time;
     private readonly Reloading<RevocationList[]>? _lists;
+    private volatile VerifiedChains? _verified;
 
     /// <summary>Loads the CA bundle and the CRLs.</summary>
     /// <exception cref="IOException">A file is missing or invalid.</exception>
@@ -121,7 +122,39 @@ internal sealed class CertificateVerifier
 
     private TlsFailure? CheckChain(PresentedCertificate certificate, string[] usages)
     {
-        var chains = new ChainVerifier(Authorities?.Value, usages, _time.GetUtcNow())
+        var now = _time.GetUtcNow();
+
+        // Results are not remembered for the system's CAs, which can change without notice.
+        if (Authorities?.Value is not { } authorities)
+        {
+            return Verify(certificate, authorities: null, usages, now);
+        }
+
+        var (verified, lists) = (_verified, _lists?.Value);
+        if (verified is null || !verified.IsFor(authorities, lists))
+        {
+            _verified = verified = new VerifiedChains(authorities, lists);
+        }
+
+        var key = VerifiedChains.KeyOf(certificate, usages);
+        if (verified.Contains(key, now))
+        {
+            return null;
+        }
+
+        var failure = Verify(certificate, authorities, usages, now);
+        if (failure is null)
+        {
+            verified.Add(key, certificate, now);
+        }
+
+        return failure;
+    }
+
+    private TlsFailure? Verify(
+        PresentedCertificate certificate, X509Certificate2Collection? authorities, string[] usages, DateTimeOffset now)
+    {
+        var chains = new ChainVerifier(authorities, usages, now)
         {
             CheckRevocation = FindRevocation,
         };
