@@ -79,6 +79,9 @@ public sealed partial class Member : IDisposable
 
     internal SpaceMonitor Space => _group.HealthMonitor.Space;
 
+    /// <inheritdoc cref="StateInUse.AwaitReclaimAsync"/>
+    internal Task AwaitReclaimAsync(Task waiting) => _group.State.AwaitReclaimAsync(waiting);
+
     internal ClusterClock ClusterClock => _process.ClusterClock;
 
     /// <summary>The core, for the simulator's checkers.</summary>

@@ -90,12 +90,7 @@ internal static class LeaseApplier
             return default;
         }
 
-        var deleted = 0L;
-        foreach (var key in batch.KeysOf(lease.Id))
-        {
-            deleted += batch.DeleteRange(key, []);
-        }
-
+        var deleted = batch.DeleteKeysOf(lease.Id);
         batch.Replace(batch.Tables.Leases.Without(lease));
         batch.LeaseChanges.Revoked++;
         batch.LeaseChanges.Expired += renewedAt == 0 ? 0 : 1;

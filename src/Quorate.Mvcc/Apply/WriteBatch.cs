@@ -105,8 +105,17 @@ internal sealed unsafe class WriteBatch(KvTable table, StateMachineOptions optio
         Usage.Track(policies, Reader, Floors);
     }
 
-    /// <summary>The keys of a lease, in order.</summary>
-    public List<byte[]> KeysOf(long lease) => Leased.Of(lease);
+    /// <summary>Deletes the keys of a lease in order, and returns how many.</summary>
+    public long DeleteKeysOf(long lease)
+    {
+        var deleted = 0L;
+        foreach (var entry in table.Leased.Detach(lease))
+        {
+            deleted += DeleteRange(entry.Key, []);
+        }
+
+        return deleted;
+    }
 
     /// <summary>Sets the compact revisions of the store and of each key range. None of them may decrease.</summary>
     public void RaiseFloors(FloorTable floors, Revision compact)

@@ -155,7 +155,7 @@ public sealed unsafe class TailView : IDisposable
             }
         }
 
-        var leased = leases.Distinct().SelectMany(view.Root.Leased.Of);
+        var leased = leases.Distinct().SelectMany(view.Root.Leased.Of).Select(static entry => entry.Key);
         return new SpanSet(commands.SelectMany(SpansOf).Concat(leased.Select(static key => new KeySpan(key))));
     }
 

@@ -8,10 +8,13 @@ namespace Quorate.Mvcc;
 /// </summary>
 internal sealed class LeaseKeys
 {
-    private readonly ImmutableSortedSet<Entry>.Builder _entries = ImmutableSortedSet.CreateBuilder(
+    private static readonly Comparer<Entry> Order =
         Comparer<Entry>.Create(static (one, other) => one.Lease == other.Lease
             ? one.Key.AsSpan().SequenceCompareTo(other.Key)
-            : one.Lease.CompareTo(other.Lease)));
+            : one.Lease.CompareTo(other.Lease));
+
+    // A sorted list, because an immutable set cannot read or remove a range without a lookup for each entry.
+    private readonly ImmutableList<Entry>.Builder _entries = ImmutableList.CreateBuilder<Entry>();
 
     /// <summary>The index as it is now. Shares all unchanged nodes with earlier versions.</summary>
     public Version Freeze() => new(_entries.ToImmutable());
@@ -25,33 +28,38 @@ internal sealed class LeaseKeys
         }
 
         var copy = key.ToArray();
-        if (from != 0)
+        if (from != 0 && _entries.BinarySearch(new Entry(from, copy), Order) is >= 0 and var at)
         {
-            _entries.Remove(new Entry(from, copy));
+            _entries.RemoveAt(at);
         }
 
-        if (to != 0)
+        if (to != 0 && _entries.BinarySearch(new Entry(to, copy), Order) is < 0 and var missing)
         {
-            _entries.Add(new Entry(to, copy));
+            _entries.Insert(~missing, new Entry(to, copy));
         }
     }
 
+    /// <summary>Removes all keys of a lease, and returns them in order. The caller must then delete them.</summary>
+    public Entry[] Detach(long lease)
+    {
+        var before = Freeze();
+        var detached = before.Of(lease);
+        _entries.RemoveRange(before.CountBefore(lease, []), detached.Length);
+        return detached;
+    }
+
     /// <summary>One immutable version of the index.</summary>
-    public readonly struct Version(ImmutableSortedSet<Entry> entries)
+    public readonly struct Version(ImmutableList<Entry> entries)
     {
         /// <summary>All leased keys, by lease and then by key.</summary>
         public IReadOnlyCollection<Entry> All => entries;
 
         /// <summary>The keys of a lease, in order. The arrays belong to the index and must not be changed.</summary>
-        public List<byte[]> Of(long lease)
+        public Entry[] Of(long lease)
         {
-            List<byte[]> keys = [];
-            for (var at = CountBefore(lease, []); at < entries.Count && entries[at].Lease == lease; at++)
-            {
-                keys.Add(entries[at].Key);
-            }
-
-            return keys;
+            var found = new Entry[CountOf(lease)];
+            entries.CopyTo(CountBefore(lease, []), found, arrayIndex: 0, found.Length);
+            return found;
         }
 
         /// <summary>The first key of a lease that is not below <paramref name="from"/>, or null.</summary>
@@ -71,9 +79,10 @@ internal sealed class LeaseKeys
         public int CountOf(long lease) =>
             (lease == long.MaxValue ? entries.Count : CountBefore(lease + 1, [])) - CountBefore(lease, []);
 
-        private int CountBefore(long lease, byte[] key)
+        /// <summary>How many entries sort before this one.</summary>
+        public int CountBefore(long lease, byte[] key)
         {
-            var found = entries.IndexOf(new Entry(lease, key));
+            var found = entries.BinarySearch(new Entry(lease, key), Order);
             return found < 0 ? ~found : found;
         }
     }

@@ -16,11 +16,12 @@ internal sealed unsafe class ChangeReader : IDisposable
 
     private ChangeReader(ReadView view, long oldest, List<nint>? found)
     {
+        view.UseForScan();
         _view = view;
         _oldest = oldest;
         _found = found;
-        _values = new ValueReader(view.Root.Segments);
-        _previousValues = new ValueReader(view.Root.Segments);
+        _values = new ValueReader(view.Segments);
+        _previousValues = new ValueReader(view.Segments);
     }
 
     /// <summary>Whether this reads the changes of all keys, instead of those found through the key index.</summary>
@@ -42,7 +43,7 @@ internal sealed unsafe class ChangeReader : IDisposable
     public StoredChange Current => Read(withBefore: true);
 
     /// <summary>The version that the current change wrote.</summary>
-    public PinnedVersion Version => new(_view.Root.Segments, _record);
+    public PinnedVersion Version => new(_view.Segments, _record);
 
     /// <summary>The key's previous version; null if there was none or it is compacted.</summary>
     public PinnedVersion? PreviousVersion
@@ -50,7 +51,7 @@ internal sealed unsafe class ChangeReader : IDisposable
         get
         {
             var before = FindPrevious(_record);
-            return before is not null ? new(_view.Root.Segments, before) : null;
+            return before is not null ? new(_view.Segments, before) : null;
         }
     }
 
@@ -167,6 +168,9 @@ internal sealed unsafe class ChangeReader : IDisposable
     /// <summary>The current change, valid until the next one is read.</summary>
     /// <param name="withBefore">Whether to read the previous version too.</param>
     public StoredChange Read(bool withBefore) => Change(_record, withBefore);
+
+    /// <summary>Copies <see cref="Version"/>, or returns null if that would wait for the disk.</summary>
+    public KeyValue? TryCopyVersion() => Version.TryCopy(_values);
 
     /// <summary>Reads an earlier change again, given its saved position.</summary>
     public StoredChange At(Mark position) => Change((Record*)position.Address, withBefore: true);

@@ -42,6 +42,9 @@ internal sealed class PendingResult(OperationResult plan) : IDisposable
     /// </summary>
     public bool IsExpensive() => AddRanges(plan, ranges: null) is { } ranges && RangeCost.IsHigh(_view!, [.. ranges]);
 
+    /// <inheritdoc cref="ReadView.UseForScan"/>
+    public void UseForScan() => _view!.UseForScan();
+
     /// <summary>The complete result, read from the attached view.</summary>
     public ApplyResult Complete(in ApplyResult result) => Complete(result, Reader);
 

@@ -11,6 +11,7 @@ public sealed class ReadView : IDisposable
     private readonly RootBoard _board;
     private readonly PinTable.Slot _slot;
     private StoreRoot? _root;
+    private SegmentSet? _scanned;
 
     internal ReadView(RootBoard board)
     {
@@ -79,7 +80,10 @@ public sealed class ReadView : IDisposable
     /// <summary>The permissions that the view is restricted to; null if it shows all keys.</summary>
     internal UserPermissions? Scope { get; private set; }
 
-    internal KvReader Reader => new(_board.Index, Root.IndexRoot, Root.Segments, Scope);
+    /// <summary>Locates the values of this view.</summary>
+    internal SegmentSet? Segments => _scanned ?? Root.Segments;
+
+    internal KvReader Reader => new(_board.Index, Root.IndexRoot, Segments, Scope);
 
     /// <summary>
     /// Reads old key versions, including those that a retention policy has protected from compaction.
@@ -87,13 +91,17 @@ public sealed class ReadView : IDisposable
     internal HistoryReader History => new(this);
 
     /// <summary>A reader that ignores the user's permissions. What it reads must not reach the client.</summary>
-    internal KvReader UnrestrictedReader => new(_board.Index, Root.IndexRoot, Root.Segments);
+    internal KvReader UnrestrictedReader => new(_board.Index, Root.IndexRoot, Segments);
 
     /// <summary>
     /// Hides the keys that a user may not read. Looking up a hidden key finds nothing. Reading a range, or the whole
     /// store, throws if it could include a hidden key, even if no such key exists.
     /// </summary>
     internal void RestrictTo(UserPermissions? user) => Scope ??= user is { IsRoot: false } ? user : null;
+
+    /// <summary>Declares that many values will be read; see <see cref="SegmentSet.IsForScan"/>.</summary>
+    internal void UseForScan() =>
+        _scanned ??= Root.Segments is { } segments ? segments with { IsForScan = true } : null;
 
     /// <summary>Makes this view look as if the store had been compacted at a later revision.</summary>
     internal void HideHistoryBefore(Revision revision) => _root = Root.WithoutHistoryBefore(revision);
@@ -105,7 +113,7 @@ public sealed class ReadView : IDisposable
     public unsafe bool TryGet(ReadOnlySpan<byte> key, out KeyValue kv)
     {
         var record = Reader.Find(key, KvReader.Newest);
-        using var values = new ValueReader(Root.Segments);
+        using var values = new ValueReader(Segments);
         kv = record is null ? default : values.Show(record).ToKeyValue();
         return record is not null;
     }
@@ -215,11 +223,14 @@ public sealed class ReadView : IDisposable
     /// <summary>Returns sorted copies of the keys that are attached to any of the given leases.</summary>
     public IReadOnlyList<byte[]> FindLeased(IEnumerable<long> leases)
     {
-        List<byte[]> found = [.. leases.Distinct().SelectMany(Root.Leased.Of).Select(static key => key.ToArray())];
-        found.RemoveAll(key => !Shows(key));
+        List<byte[]> found = [.. leases.Distinct().SelectMany(KeysOf).Select(static entry => entry.Key.ToArray())];
         found.Sort(static (one, other) => one.AsSpan().SequenceCompareTo(other));
         return found;
     }
+
+    /// <inheritdoc cref="LeaseKeys.Version.Of"/>
+    internal LeaseKeys.Entry[] KeysOf(long lease) =>
+        Scope is null ? Root.Leased.Of(lease) : Array.FindAll(Root.Leased.Of(lease), entry => Shows(entry.Key));
 
     /// <summary>Passes the changes from a revision onward to a sink, in order, until it accepts no more.</summary>
     /// <param name="from">The first revision to read; not below <see cref="CompactRevision"/>.</param>

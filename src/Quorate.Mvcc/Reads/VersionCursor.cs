@@ -36,7 +36,7 @@ internal sealed unsafe class VersionCursor : IDisposable
 
     /// <summary>Begins at a revision, and reads values through the value cache.</summary>
     public static VersionCursor AtRevision(ReadView view, long revision) =>
-        new(view, RecordScan.From(view.Root.Records, revision), new ValueReader(view.Root.Segments));
+        new(view, RecordScan.From(view.Root.Records, revision), new ValueReader(view.Segments));
 
     /// <summary>Begins at a row, and reads ahead without using the value cache.</summary>
     public static VersionCursor ScanFromRow(ReadView view, long row) =>

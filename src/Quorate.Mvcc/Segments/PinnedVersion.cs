@@ -1,5 +1,3 @@
-using System.Buffers;
-
 namespace Quorate.Mvcc;
 
 /// <summary>
@@ -12,19 +10,20 @@ internal readonly unsafe struct PinnedVersion(SegmentSet? segments, Record* reco
     public long Bytes => (long)record->KeyLength + record->ValueLength;
 
     /// <summary>Copies the version, or returns null if that would wait for the disk.</summary>
-    public KeyValue? TryCopy()
+    /// <param name="values">A reader that can read ahead, if several versions are copied in revision order.</param>
+    public KeyValue? TryCopy(ValueReader? values = null)
     {
         if (ValueReader.TryReadFromMemory(segments, record, out var value))
         {
             return Record.Show(record, value).ToKeyValue();
         }
 
-        var buffer = ArrayPool<byte>.Shared.Rent(record->ValueLength);
-        var target = buffer.AsSpan(0, record->ValueLength);
-        KeyValue? copy =
-            ValueReader.TryReadResident(segments!, record, target) ? Record.Show(record, target).ToKeyValue() : null;
-        ArrayPool<byte>.Shared.Return(buffer);
-        return copy;
+        // The value is read straight into its place after the key.
+        var bytes = new byte[Bytes];
+        var place = bytes.AsMemory(record->KeyLength);
+        var isRead = values?.TryReadResident(record, place.Span)
+            ?? ValueReader.TryReadResident(segments!, record, place.Span);
+        return isRead ? Record.Show(record, []).CopyTo(bytes) with { Value = place } : null;
     }
 
     /// <summary>Copies the version. This may wait for the disk, and throws if the value cannot be read.</summary>

@@ -15,6 +15,7 @@ internal struct SegmentReader(int readAheadBytes) : IDisposable
 
     private byte[]? _buffer;
     private (ISegmentFile? File, int Start, int Length) _loaded;
+    private (ISegmentFile? File, int Offset) _next;
 
     /// <summary>Names a value for a log message.</summary>
     public static string Describe(in SegmentRow row) =>
@@ -54,9 +55,7 @@ internal struct SegmentReader(int readAheadBytes) : IDisposable
             return copy;
         }
 
-        var isBuffered = _loaded.File == file
-            && offset >= _loaded.Start && offset + length <= _loaded.Start + _loaded.Length;
-        if (!isBuffered)
+        if (!IsBuffered(file, offset, length))
         {
             var read = file.Read(offset, Borrow(Math.Max(length, readAheadBytes)));
             _loaded = (file, offset, read);
@@ -71,6 +70,30 @@ internal struct SegmentReader(int readAheadBytes) : IDisposable
         return value;
     }
 
+    /// <summary>
+    /// Copies bytes of a segment without verifying them, if they are in memory. A read that begins where the last one
+    /// ended also buffers what follows.
+    /// </summary>
+    public bool TryReadResident(Segment segment, int offset, Span<byte> target)
+    {
+        var file = segment.File;
+        var isSequential = _next == (file, offset);
+        _next = (file, offset + target.Length);
+        if (isSequential && target.Length <= ScanBytes / 2 && !IsBuffered(file, offset, target.Length))
+        {
+            var ahead = Borrow(Math.Min(ScanBytes, segment.Info.IndexOffset - offset));
+            _loaded = file.TryReadResident(offset, ahead) ? (file, offset, ahead.Length) : default;
+        }
+
+        if (!IsBuffered(file, offset, target.Length))
+        {
+            return file.TryReadResident(offset, target);
+        }
+
+        _buffer.AsSpan(offset - _loaded.Start, target.Length).CopyTo(target);
+        return true;
+    }
+
     /// <summary>Returns the buffer to its pool. The reader can be used again.</summary>
     public void Dispose()
     {
@@ -82,6 +105,9 @@ internal struct SegmentReader(int readAheadBytes) : IDisposable
         _buffer = null;
         _loaded = default;
     }
+
+    private readonly bool IsBuffered(ISegmentFile file, int offset, int length) =>
+        _loaded.File == file && offset >= _loaded.Start && offset + length <= _loaded.Start + _loaded.Length;
 
     private static string Escape(ReadOnlySpan<byte> key)
     {

@@ -15,6 +15,12 @@ namespace Quorate.Mvcc;
 internal sealed record SegmentSet(
     Segment[] Files, TailBlock[] Tail, long TailStart, HistoryFloors Floors, ValueCache Cache)
 {
+    /// <summary>
+    /// Whether the set belongs to a read of many values. Those are cached only while the cache has unused space, so
+    /// that they do not evict the values of small reads.
+    /// </summary>
+    public bool IsForScan { get; init; }
+
     /// <summary>The segment and offset of a value that is not in the tail.</summary>
     public (Segment Segment, int Offset) Locate(long row)
     {

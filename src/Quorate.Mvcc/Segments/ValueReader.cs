@@ -13,22 +13,28 @@ internal sealed unsafe class ValueReader : IDisposable
     // Larger values are not prefetched: copying one would delay an I/O thread, even from the page cache.
     private const int PrefetchBytesMax = 128 << 10;
 
+    // A scan of larger values would fill the cache with their neighbors, and save few system calls.
+    private const int ScanWarmingBytesMax = 1024;
+
     private readonly SegmentSet? _segments;
-    private readonly bool _isScan;
+    private readonly bool _bypassesCache;
     private SegmentReader _files;
 
     /// <summary>A reader for lookups, which uses the value cache.</summary>
     /// <param name="segments">The segments of the view that is being read.</param>
     public ValueReader(SegmentSet? segments)
-        : this(segments, isScan: false)
+        : this(segments, bypassesCache: false)
     {
     }
 
-    private ValueReader(SegmentSet? segments, bool isScan) =>
-        (_segments, _isScan, _files) = (segments, isScan, new SegmentReader(isScan ? SegmentReader.ScanBytes : 0));
+    private ValueReader(SegmentSet? segments, bool bypassesCache)
+    {
+        (_segments, _bypassesCache) = (segments, bypassesCache);
+        _files = new SegmentReader(bypassesCache ? SegmentReader.ScanBytes : 0);
+    }
 
     /// <summary>A reader for all records in revision order. It reads ahead, and bypasses the value cache.</summary>
-    public static ValueReader ForScan(SegmentSet? segments) => new(segments, isScan: true);
+    public static ValueReader ForScan(SegmentSet? segments) => new(segments, bypassesCache: true);
 
     /// <summary>Gets a value without copying it, if it is still in memory rather than in a segment file.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
@@ -72,6 +78,21 @@ internal sealed unsafe class ValueReader : IDisposable
     public static bool TryReadResident(SegmentSet segments, Record* record, Span<byte> target) =>
         segments.Cache.TryRead(record->Row, record->Checksum, target) || TryReadFromPageCache(segments, record, target);
 
+    /// <summary>
+    /// Copies a value that is in a file, if that is possible without waiting for the disk. Instead of caching the
+    /// value, it reads ahead while the requested values are adjacent.
+    /// </summary>
+    public bool TryReadResident(Record* record, Span<byte> target)
+    {
+        if (_segments!.Cache.TryRead(record->Row, record->Checksum, target))
+        {
+            return true;
+        }
+
+        var (segment, offset) = _segments.Locate(record->Row);
+        return _files.TryReadResident(segment, offset, target) && StateFormat.Checksum(0, target) == record->Checksum;
+    }
+
     /// <summary>The value of a record.</summary>
     public ReadOnlySpan<byte> Read(Record* record) =>
         TryReadFromMemory(_segments, record, out var value) ? value : ReadStored(record);
@@ -80,7 +101,7 @@ internal sealed unsafe class ValueReader : IDisposable
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public ReadOnlySpan<byte> ReadStored(Record* record)
     {
-        if (!_isScan)
+        if (!_bypassesCache)
         {
             var copy = _files.Borrow(record->ValueLength);
             if (_segments!.Cache.TryRead(record->Row, record->Checksum, copy))
@@ -104,7 +125,11 @@ internal sealed unsafe class ValueReader : IDisposable
     {
         var (segment, offset) = _segments!.Locate(record->Row);
         var value = _files.Read(segment.File, offset, SegmentRow.Of(record));
-        Cache(_isScan ? null : _segments.Cache, segment, record->Row, value);
+        if (!_bypassesCache)
+        {
+            Cache(_segments, segment, record->Row, value);
+        }
+
         return value;
     }
 
@@ -116,15 +141,20 @@ internal sealed unsafe class ValueReader : IDisposable
             return false;
         }
 
-        Cache(segments.Cache, segment, record->Row, target);
+        Cache(segments, segment, record->Row, target);
         return true;
     }
 
-    private static void Cache(ValueCache? cache, Segment segment, long row, ReadOnlySpan<byte> value)
+    private static void Cache(SegmentSet segments, Segment segment, long row, ReadOnlySpan<byte> value)
     {
-        if (cache is not null)
+        var cache = segments.Cache;
+        if (!segments.IsForScan || value.Length < cache.UnusedBytes)
         {
             cache.Add(row, value);
+        }
+
+        if (!segments.IsForScan || value.Length <= ScanWarmingBytesMax)
+        {
             CacheWarmer.AddNeighbors(segment, row, cache);
         }
     }

@@ -13,6 +13,7 @@ internal sealed class StateInUse(StateMachine machine) : IDisposable
     private volatile bool _isStuck;
     private volatile bool _isMemoryLow;
     private volatile bool _isMemoryExceeded;
+    private int _reclaimWaiters;
 
     /// <summary>Whether apply is waiting, because the next entry needs a value that is damaged.</summary>
     public bool IsApplyBlocked
@@ -37,6 +38,9 @@ internal sealed class StateInUse(StateMachine machine) : IDisposable
         get => _isMemoryExceeded;
         set => _isMemoryExceeded = value;
     }
+
+    /// <summary>Whether a client is waiting until the space of compacted history has been reclaimed.</summary>
+    public bool IsReclaimAwaited => Volatile.Read(ref _reclaimWaiters) > 0;
 
     /// <summary>The replicated state. Views of it may be opened on any thread.</summary>
     public StateMachine Machine => Volatile.Read(ref _machine);
@@ -67,6 +71,20 @@ internal sealed class StateInUse(StateMachine machine) : IDisposable
     public bool HoldsData => WithMachine(static store =>
         store.CurrentRevision != FirstRevision || store.CompactRevision != Revision.NeverCompacted
         || !store.Board.Current.Tables.Auth.IsEmpty);
+
+    /// <summary>Sets <see cref="IsReclaimAwaited"/> until a wait has ended. Thread-safe.</summary>
+    public async Task AwaitReclaimAsync(Task waiting)
+    {
+        Interlocked.Increment(ref _reclaimWaiters);
+        try
+        {
+            await waiting.ConfigureAwait(false);
+        }
+        finally
+        {
+            Interlocked.Decrement(ref _reclaimWaiters);
+        }
+    }
 
     /// <summary>Opens a read view of the current state, which the caller must dispose. Thread-safe.</summary>
     public ReadView OpenView() => WithMachine(static store => store.OpenView());

@@ -129,6 +129,9 @@ public interface IHostedMember
     /// <exception cref="MemberRestartingException">The member is restarting.</exception>
     Task<bool> WaitForAsync(Func<MemberStatus, bool> holds, TimeSpan timeout, CancellationToken cancellationToken);
 
+    /// <summary>Reclaims the space of compacted history at full speed until a wait for that has ended.</summary>
+    internal Task AwaitReclaimAsync(Task waiting) => waiting;
+
     /// <summary>Waits until a leader is known. Returns false on timeout.</summary>
     Task<bool> WaitForLeaderAsync(TimeSpan timeout, CancellationToken cancellationToken);
 

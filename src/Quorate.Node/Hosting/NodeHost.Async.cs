@@ -181,6 +181,9 @@ public sealed partial class NodeHost
     SpaceMonitor IHostedMember.Space => _member.Space;
 
     /// <inheritdoc/>
+    Task IHostedMember.AwaitReclaimAsync(Task waiting) => _member.AwaitReclaimAsync(waiting);
+
+    /// <inheritdoc/>
     bool IHostedMember.TryObserveStatus(Action observer)
     {
         StatusPublished += observer;

@@ -25,7 +25,7 @@ internal sealed class CheckpointPacer(MemberOptions options, long unpacedBytes)
     private long _written;
     private int _ticksSinceArrival = options.HeartbeatTicks;
 
-    /// <summary>Whether the checkpoint must run at full speed, because disk space or memory is low.</summary>
+    /// <summary>Whether to run at full speed, because disk space or memory is low, or a client is waiting.</summary>
     public bool IsUrgent { get; set; }
 
     /// <summary>Whether a step may be taken now.</summary>

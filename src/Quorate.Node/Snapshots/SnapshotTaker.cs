@@ -81,7 +81,7 @@ internal sealed class SnapshotTaker(
         _rewriteBackOff.Tick();
         _isWanted |= space.TakeCheckpointRequest();
         _isWanted |= eraser.Tick() && !IsUnderWay;
-        _pacer.IsUrgent = space.Pressure != DiskPressure.None || state.IsMemoryLow;
+        _pacer.IsUrgent = space.Pressure != DiskPressure.None || state.IsMemoryLow || state.IsReclaimAwaited;
 
         // Retry a failed checkpoint early if disk space has been freed, or a compaction may have made it smaller.
         var isBackingOff = !_backOff.IsOver || !MayRewrite;

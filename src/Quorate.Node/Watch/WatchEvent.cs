@@ -8,8 +8,8 @@ public sealed class WatchEvent
 {
     private const int FixedBytes = 128;
 
-    private byte[]? _encoded;
-    private byte[]? _encodedWithBefore;
+    private object? _encoded;
+    private object? _encodedWithBefore;
 
     // The key versions whose values must still be read from disk: _cold for Kv, and _coldBefore for Before. Each
     // becomes null after its property has been set.
@@ -22,7 +22,7 @@ public sealed class WatchEvent
     internal WatchEvent(ChangeReader change, bool withBefore)
     {
         var version = change.Version;
-        var copy = change.Version.TryCopy();
+        var copy = change.TryCopyVersion();
         IsDelete = change.IsDelete;
         Revision = change.Revision;
         Kv = copy.GetValueOrDefault();
@@ -57,14 +57,20 @@ public sealed class WatchEvent
     /// <summary>Returns the encoded event. It is encoded for the first watcher, and shared with the others.</summary>
     /// <param name="withBefore">Whether to include the previous version.</param>
     /// <param name="encode">Encodes the event. Every caller must pass the same function.</param>
-    public byte[] EncodeOnce(bool withBefore, Func<WatchEvent, bool, byte[]> encode)
+    public byte[] EncodeOnce(bool withBefore, Func<WatchEvent, bool, byte[]> encode) =>
+        EncodeOnce<byte[]>(withBefore, encode);
+
+    /// <inheritdoc cref="EncodeOnce(bool, Func{WatchEvent, bool, byte[]})"/>
+    internal T EncodeOnce<T>(bool withBefore, Func<WatchEvent, bool, T> encode)
+        where T : class
     {
-        if (withBefore)
+        ref var slot = ref withBefore ? ref _encodedWithBefore : ref _encoded;
+        if (slot is not T encoded)
         {
-            return _encodedWithBefore ??= encode(this, true);
+            slot = encoded = encode(this, withBefore);
         }
 
-        return _encoded ??= encode(this, false);
+        return encoded;
     }
 
     /// <summary>The event's size, counting the previous version only if this watcher requested it.</summary>

@@ -40,21 +40,35 @@ internal ref struct KvEncoder(Span<byte> output)
     public static int WriteUnlessZero(Span<byte> bytes, int at, byte tag, long number) =>
         number == 0 ? at : WriteNumber(bytes, at, tag, number);
 
-    public void Write(in StoredKeyValue kv, int fieldsLength)
+    /// <summary>Writes a key-value as the field with the given tag.</summary>
+    public void Write(in StoredKeyValue kv, int fieldsLength, byte tag = Kvs)
     {
-        // Work on local copies of the fields, which the compiler can keep in registers.
+        // Work on a local copy of the output, which the compiler can keep in registers.
         var bytes = _output;
-        var at = WriteNumber(bytes, _at, Kvs, fieldsLength);
-        at = WriteBytes(bytes, at, Key, kv.Key);
-        at = WriteUnlessZero(bytes, at, CreateRevision, kv.CreateRevision.Value);
-        at = WriteUnlessZero(bytes, at, ModRevision, kv.ModRevision.Value);
-        at = WriteUnlessZero(bytes, at, Version, kv.Version);
-        at = WriteBytes(bytes, at, Value, kv.Value);
+        var at = WriteBytes(bytes, WriteUpToValue(bytes, _at, tag, kv, fieldsLength), Value, kv.Value);
         _at = WriteUnlessZero(bytes, at, Lease, kv.Lease);
+    }
+
+    /// <summary>Like <see cref="Write"/>, but omits the value's bytes. Returns the offset where they belong.</summary>
+    public int WriteWithoutValue(in StoredKeyValue kv, int fieldsLength, byte tag)
+    {
+        var at = WriteUnlessZero(_output, WriteUpToValue(_output, _at, tag, kv, fieldsLength), Value, kv.Value.Length);
+        _at = WriteUnlessZero(_output, at, Lease, kv.Lease);
+        return at;
     }
 
     /// <summary>Writes a tag and a varint.</summary>
     public void WriteNumber(byte tag, long number) => _at = WriteNumber(_output, _at, tag, number);
+
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private static int WriteUpToValue(Span<byte> bytes, int at, byte tag, in StoredKeyValue kv, int fieldsLength)
+    {
+        at = WriteNumber(bytes, at, tag, fieldsLength);
+        at = WriteBytes(bytes, at, Key, kv.Key);
+        at = WriteUnlessZero(bytes, at, CreateRevision, kv.CreateRevision.Value);
+        at = WriteUnlessZero(bytes, at, ModRevision, kv.ModRevision.Value);
+        return WriteUnlessZero(bytes, at, Version, kv.Version);
+    }
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static int WriteNumber(Span<byte> bytes, int at, byte tag, long number)

@@ -48,7 +48,12 @@ internal static class ResponseChecks
         encoded.Rest.Events.Clear();
         foreach (var change in expected.Events)
         {
-            encoded.Add(EncodedEvents.Encode(change));
+            // The server's events always have a key-value and a known type.
+            change.Kv ??= new();
+            var isDelete = change.Type == Event.Types.EventType.Delete;
+            change.Type = isDelete ? change.Type : Event.Types.EventType.Put;
+            var before = change.PrevKv is null ? (Mvcc.KeyValue?)null : Stored(change.PrevKv);
+            encoded.Add(new EncodedEvent(isDelete, Stored(change.Kv), before));
         }
 
         FindingException.ThrowUnless(
@@ -66,19 +71,21 @@ internal static class ResponseChecks
         };
         foreach (var kv in response.Kvs)
         {
-            range.TryTake(new StoredKeyValue
-            {
-                Key = kv.Key.Span,
-                Value = kv.Value.Span,
-                CreateRevision = new Revision(kv.CreateRevision),
-                ModRevision = new Revision(kv.ModRevision),
-                Version = kv.Version,
-                Lease = kv.Lease,
-            });
+            range.TryTake(StoredKeyValue.Of(Stored(kv)));
         }
 
         return range;
     }
+
+    private static Mvcc.KeyValue Stored(Protocol.KeyValue kv) => new()
+    {
+        Key = kv.Key.Memory,
+        Value = kv.Value.Memory,
+        CreateRevision = new Revision(kv.CreateRevision),
+        ModRevision = new Revision(kv.ModRevision),
+        Version = kv.Version,
+        Lease = kv.Lease,
+    };
 
     private static ReadOnlySpan<byte> Serialize<T>(T message, Action<T, SerializationContext> serialize)
     {

@@ -281,6 +281,53 @@ public sealed class CheckpointTests
         Assert.Equal(Value.Length, _files.BytesRead - read);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_scan_does_not_evict_the_values_of_gets(bool readsChanges)
+    {
+        using var store = Filled(keys: 1000, segmentBytes: 1 << 16, cacheBytes: 1 << 15);
+        using var gets = store.State.OpenView();
+        using var scan = store.State.OpenView();
+        Assert.True(gets.TryGet("key0020"u8, out _));
+
+        if (readsChanges)
+        {
+            using var changes = ChangeReader.OfLog(scan, from: 1, oldest: 1);
+            while (changes.MoveNext())
+            {
+                Assert.Equal(StoreDriver.Bytes(Value).Span, changes.Version.TryCopy()!.Value.Value.Span);
+            }
+        }
+        else
+        {
+            scan.UseForScan();
+            Assert.Equal(1000, scan.Range(new RangeQuery(KeyRange.FromKey, KeyRange.FromKey)).Kvs.Count);
+        }
+
+        var read = _files.BytesRead;
+        Assert.True(gets.TryGet("key0020"u8, out _));
+        Assert.Equal(read, _files.BytesRead);
+    }
+
+    [Fact]
+    public void Changes_are_read_ahead_but_a_damaged_value_is_never_copied()
+    {
+        using var store = Filled(keys: 1000, segmentBytes: 1 << 17);
+        using var view = store.State.OpenView();
+        using var changes = ChangeReader.OfLog(view, from: 1, oldest: 1);
+        _files.Files[0].Bytes[100 * Value.Length] ^= 1;
+
+        List<KeyValue?> copies = [];
+        while (changes.MoveNext())
+        {
+            copies.Add(changes.TryCopyVersion());
+        }
+
+        Assert.Single(copies, static copy => copy is null);
+        Assert.Equal(999, copies.Count(copy => copy?.Value.Span.SequenceEqual(StoreDriver.Bytes(Value).Span) == true));
+    }
+
     [Fact]
     public void Adding_keys_shrinks_the_value_cache_without_affecting_open_views()
     {

@@ -48,14 +48,17 @@ public abstract class ColdCluster : IAsyncLifetime
             await Kv.TxnAsync(new() { Success = { puts.Select(static put => new RequestOp { RequestPut = put }) } });
         }
 
-        await Wait.UntilAsync(async () =>
-        {
-            // Appends log entries that change nothing, until they trigger a checkpoint.
-            await Kv.DeleteRangeAsync(new() { Key = Bytes("absent") });
-            using var view = Node.Server.Member.OpenView();
-            return view.Stats is { Segments: > 0, UnflushedBytes: 0 };
-        });
+        await FlushAsync();
     }
+
+    /// <summary>Waits until all values are in segment files.</summary>
+    public Task FlushAsync() => Wait.UntilAsync(async () =>
+    {
+        // Appends log entries that change nothing, until they trigger a checkpoint.
+        await Kv.DeleteRangeAsync(new() { Key = Bytes("absent") });
+        using var view = Node.Server.Member.OpenView();
+        return view.Stats is { Segments: > 0, UnflushedBytes: 0 };
+    });
 
     /// <summary>Flips a bit of a stored value in its segment file.</summary>
     public void Flip(string value, int skip = 0)

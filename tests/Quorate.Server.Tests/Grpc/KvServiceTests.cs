@@ -5,6 +5,7 @@ using Google.Protobuf;
 using Grpc.Core;
 using Grpc.Health.V1;
 using Quorate.Protocol;
+using Quorate.Server.Tests.Nodes;
 using static Quorate.Server.Tests.Grpc.GrpcNode;
 
 namespace Quorate.Server.Tests.Grpc;
@@ -219,6 +220,23 @@ public sealed class KvServiceTests(GrpcNode node) : IClassFixture<GrpcNode>
         await own.Kv.CompactAsync(new CompactionRequest { Revision = newest, Physical = true });
 
         Assert.False(own.Node.Server.Member.Status().IsReclaiming);
+    }
+
+    [Fact]
+    public async Task Physical_compaction_is_not_held_to_the_rate_of_background_work()
+    {
+        await using var own = new RunningNode { SnapshotBytesPerSecond = 1 };
+        await own.StartAsync();
+        var kv = new KV.KVClient(own.Server.CallInvoker);
+        var (value, newest) = (ByteString.CopyFrom(new byte[10_000]), 0L);
+        for (var i = 0; i < 100; i++)
+        {
+            newest = (await kv.PutAsync(new PutRequest { Key = Bytes($"{i % 50}"), Value = value })).Header.Revision;
+        }
+
+        await kv.CompactAsync(new() { Revision = newest, Physical = true }, deadline: DateTime.UtcNow.AddMinutes(1));
+
+        Assert.False(own.Server.Member.Status().IsReclaiming);
     }
 
     [Fact]

@@ -31,7 +31,7 @@ public sealed class WatchStreamTests
         await client.TakeAsync(taken);
         await room;
         await ends.CancelAsync();
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => writing);
+        await writing;
     }
 
     [Fact]
@@ -78,7 +78,7 @@ public sealed class WatchStreamTests
 
         Assert.Equal(2, Assert.Single(client.Taken, answer => !answer.Created && !answer.Canceled).WatchId);
         await ends.CancelAsync();
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => writing);
+        await writing;
     }
 
     private static WatchStream StreamOf(ApiUnderTest api) => new(

@@ -68,10 +68,8 @@ public sealed class MemoryLimitTests(MemoryLimitTests.SmallNode node) : IClassFi
             await wire.SettleAsync();
         }
 
-        // A large range releases its first reservation when it switches to pieces, and how many then still wait in vain
-        // depends on the schedule. So its rejections show the pressure, and only one unread value is certain to remain.
-        var leastBytes = kind == "large Range" ? 1 << 20 : Budget.Limit / 4;
-        await Wait.UntilAsync(() => kind != "large Range" || Budget.Rejections > rejections);
+        // A large range is sent in pieces, so only one unread value is certain to remain for each connection.
+        var leastBytes = kind == "large Range" ? Connections << 20 : Budget.Limit / 4;
         await Wait.UntilAsync(() => Budget.Used >= leastBytes);
         await AssertOthersAreServedAsync();
         Assert.InRange(Budget.Used, leastBytes, Budget.Limit);

@@ -79,6 +79,8 @@ internal class RunningNode : IAsyncDisposable
     /// <summary>Log entries between two snapshots.</summary>
     public int SnapshotCount { get; set; } = 100_000;
 
+    public long SnapshotBytesPerSecond { get; set; } = 32 << 20;
+
     public TimeSpan ScrubRest { get; set; } = TimeSpan.FromSeconds(10);
 
     /// <summary>The timeout for requests that do not specify one; null for the default.</summary>
@@ -194,6 +196,7 @@ internal class RunningNode : IAsyncDisposable
         HasDefaultHistory = History is null,
         HasDefaultQuota = HasDefaultQuota,
         SnapshotCount = SnapshotCount,
+        SnapshotBytesPerSecond = SnapshotBytesPerSecond,
         ScrubRest = ScrubRest,
         HeartbeatInterval = HeartbeatInterval,
         ElectionTimeout = ElectionTimeout,

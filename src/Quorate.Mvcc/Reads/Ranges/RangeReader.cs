@@ -52,11 +52,28 @@ internal static class RangeReader
 
     private sealed class CopyingSink : IRangeSink
     {
+        // A large result is copied into blocks on the large object heap, which the garbage collector does not move.
+        private const int BlockBytes = 1 << 20;
+        private const int SharedValueBytesMax = BlockBytes / 16;
+
+        private Memory<byte> _block;
+        private long _bytes;
+
         public List<KeyValue> Kvs { get; } = [];
 
         public bool TryTake(in StoredKeyValue kv)
         {
-            Kvs.Add(kv.ToKeyValue());
+            var length = kv.Key.Length + kv.Value.Length;
+            _bytes += length;
+            if (_bytes < BlockBytes || length > SharedValueBytesMax)
+            {
+                Kvs.Add(kv.ToKeyValue());
+                return true;
+            }
+
+            _block = _block.Length < length ? GC.AllocateUninitializedArray<byte>(BlockBytes) : _block;
+            Kvs.Add(kv.CopyTo(_block));
+            _block = _block[length..];
             return true;
         }
     }

@@ -193,7 +193,7 @@ internal sealed class GrpcEdge(
             var caller = GrpcCallers.CallerOf(context);
             using var token = services.Tokens.Hold(caller);
             await ServeAsync(context, () => serve(load => services.Load.Record(caller, load)));
-            End(call, StatusCode.OK);
+            End(call, context.Status.StatusCode);
         }
         catch (Exception exception) when (IsOnlySeen(call, exception))
         {

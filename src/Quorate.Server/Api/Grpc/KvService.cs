@@ -38,7 +38,10 @@ internal sealed class KvService(ServiceLayer services, GrpcCalls calls) : KV.KVB
         for (var attempt = 1; ; attempt++)
         {
             var response = new EncodedRange(
-                direct is null ? long.MaxValue : LargeRange.BufferedBytesMax(direct.Memory), options.Memory);
+                direct is null ? long.MaxValue : LargeRange.BufferedBytesMax(direct.Memory), options.Memory)
+            {
+                CanBeStreamed = direct is not null,
+            };
             var read = calls.Settle(await services.Kv.RangeWholeAsync(KvRequests.ToQuery(request), response, options));
             if (!response.IsFull)
             {

@@ -95,14 +95,22 @@ internal sealed class LeaseService(ServiceLayer services, GrpcCalls calls, Leade
     {
         var look = calls.Settle(
             await services.Leases.ReadAsync(request.ID, request.Keys, calls.OptionsOf(context)));
-        return new LeaseTimeToLiveResponse
+        var response = new LeaseTimeToLiveResponse
         {
             Header = calls.HeaderAt(look.At),
             ID = request.ID,
             TTL = look.Found?.SecondsLeft ?? -1,
             GrantedTTL = look.Found?.Lease.TimeToLive ?? 0,
-            Keys = { look.Keys.Select(static key => UnsafeByteOperations.UnsafeWrap(key)) },
+            Keys = { Capacity = look.Keys.Length },
         };
+
+        // Only an in-process caller could reach the store's arrays through the response, so it gets copies.
+        foreach (var (_, key) in look.Keys)
+        {
+            response.Keys.Add(context is OwnContext ? ByteString.CopyFrom(key) : UnsafeByteOperations.UnsafeWrap(key));
+        }
+
+        return response;
     }
 
     /// <inheritdoc/>

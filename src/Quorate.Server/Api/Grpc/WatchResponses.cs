@@ -54,7 +54,7 @@ internal static class WatchResponses
         var response = new EncodedEvents(new WatchResponse { Header = header, WatchId = id }, changes.Count);
         for (var i = 0; i < changes.Count; i++)
         {
-            var encoded = changes[i].EncodeOnce(request.PrevKv, Encode);
+            var encoded = changes[i].EncodeOnce<EncodedEvent>(request.PrevKv, Encode);
             if (request.Fragment && response.Count > 0 && response.EventBytes + encoded.Length > fragmentBytes)
             {
                 response.Rest.Fragment = true;
@@ -68,10 +68,6 @@ internal static class WatchResponses
         yield return response;
     }
 
-    private static byte[] Encode(WatchEvent change, bool withBefore) => EncodedEvents.Encode(new Event
-    {
-        Type = change.IsDelete ? Event.Types.EventType.Delete : Event.Types.EventType.Put,
-        Kv = KvResponses.Of(change.Kv),
-        PrevKv = withBefore && change.Before is { } before ? KvResponses.Of(before) : null,
-    });
+    private static EncodedEvent Encode(WatchEvent change, bool withBefore) =>
+        new(change.IsDelete, change.Kv, withBefore ? change.Before : null);
 }

@@ -3,6 +3,7 @@ using Quorate.Node;
 using Quorate.Protocol;
 using Quorate.Server.Api.Grpc.Marshalling;
 using Quorate.Server.Services;
+using Quorate.Server.Transport.Http2;
 
 namespace Quorate.Server.Api.Grpc;
 
@@ -54,10 +55,23 @@ internal sealed class WatchService(ServiceLayer services, GrpcCalls calls, TimeP
         var cancelling = context.RequestHeaders.GetValue("quorate-watch") == "until-snapshot"
             ? stream.CancelAtSnapshotsAsync(over.Token)
             : Task.CompletedTask;
+        if (context is not OwnContext && context.GetHttpContext().Request.BodyReader is RequestPipe body)
+        {
+            body.EndsWithStream = true;
+        }
+
         var reading = ReadAsync(requestStream, stream, context, over.Token);
         try
         {
             await stream.WriteAllAsync(responseStream, toMessage, over.Token);
+
+            // A network client that has left needs no status. This is how most streams end, and exceptions are slow.
+            if (context is OwnContext || !context.CancellationToken.IsCancellationRequested)
+            {
+                ends.ThrowIfCancellationRequested();
+            }
+
+            context.Status = Status.DefaultCancelled;
         }
         catch (RpcException) when (stream.IsUnreadable)
         {

@@ -72,12 +72,15 @@ internal sealed class WatchStream(
 
     private bool IsScarce => unsent is { IsScarce: true } || reservation is { Account.Budget.IsTight: true };
 
-    /// <summary>Sends the queued responses until the stream ends.</summary>
+    /// <summary>Sends the queued responses until the stream fails. Returns normally once it is cancelled.</summary>
     public async Task WriteAllAsync<T>(
         IServerStreamWriter<T> responses, Func<EncodedEvents, T> toMessage, CancellationToken cancellationToken)
     {
         var unflushed = 0L;
-        await foreach (var answer in _queue.Reader.ReadAllAsync(cancellationToken))
+        await using var ending = cancellationToken.UnsafeRegister(
+            static queue => ((Channel<EncodedEvents>)queue!).Writer.TryComplete(), _queue);
+        while (await _queue.Reader.WaitToReadAsync(CancellationToken.None)
+            && !cancellationToken.IsCancellationRequested && _queue.Reader.TryRead(out var answer))
         {
             var bytes = SmallBytes + answer.EventBytes;
             unflushed = unflushed + bytes < UnflushedBytesMax && _queue.Reader.TryPeek(out _) ? unflushed + bytes : 0;

@@ -37,7 +37,7 @@ internal sealed class BrowseCalls(IHostedMember member, KvCalls kv)
         ReadAsync(Privilege.Read(key), options, (view, user) =>
         {
             List<KeySummary> versions = [];
-            using var values = new ValueReader(view.Root.Segments);
+            using var values = new ValueReader(view.Segments);
             var next = FindBefore(view.History.Latest(key), before);
             while (next is { } version && versions.Count < limit)
             {
@@ -58,7 +58,7 @@ internal sealed class BrowseCalls(IHostedMember member, KvCalls kv)
     public ValueTask<Outcome<byte[]?>> ValueAsync(byte[] key, long revision, CallOptions options) =>
         ReadAsync(Privilege.Read(key), options, (view, _) =>
         {
-            using var values = new ValueReader(view.Root.Segments);
+            using var values = new ValueReader(view.Segments);
             return view.History.Latest(key)?.At(revision) is { } version && version.Revision == revision
                 ? version.Show(values).Value.ToArray()
                 : null;

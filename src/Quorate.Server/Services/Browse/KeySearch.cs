@@ -22,7 +22,7 @@ internal sealed record KeySearch(string Text, bool InValues = false, bool WithDe
     /// <summary>Reads one page.</summary>
     public KeyPage Read(ReadView view, SpanSet readable, PageQuery query)
     {
-        using var values = new ValueReader(view.Root.Segments);
+        using var values = new ValueReader(view.Segments);
         List<KeySummary> found = [];
         var visits = 0;
         var examined = 0;

@@ -80,9 +80,9 @@ internal sealed class KvCalls(
         return outcome;
     }
 
-    /// <summary>Waits until this member has reclaimed the space of compacted history.</summary>
-    public Task WaitForSpaceAsync(CancellationToken callerGone) => attempts.UnlessStoppedAsync(
-        either => member.TryWaitForAsync(static status => !status.IsReclaiming, Unlimited, either), callerGone);
+    /// <summary>Has this member reclaim the space of compacted history at full speed, and waits until it has.</summary>
+    public Task WaitForSpaceAsync(CancellationToken callerGone) => member.AwaitReclaimAsync(attempts.UnlessStoppedAsync(
+        either => member.TryWaitForAsync(static status => !status.IsReclaiming, Unlimited, either), callerGone));
 
     /// <summary>A view of the keys that the caller may read, as fresh as requested. Dispose it.</summary>
     /// <param name="needed">Must cover everything that the caller learns from the view.</param>

@@ -89,6 +89,11 @@ internal sealed class RangeReading
         }
 
         using var owned = view == _pinned ? null : view;
+        if (_options.IsExpensive)
+        {
+            view.UseForScan();
+        }
+
         var piece = await _pipeline.Values.RunAsync(
             ValueReads.IsCold(view, NextPiece, _options), view, view => ReadPiece(view, sink), _options);
         return piece.Rejected;

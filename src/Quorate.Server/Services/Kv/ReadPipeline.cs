@@ -70,6 +70,11 @@ internal sealed class ReadPipeline(
             else
             {
                 using var owned = TRead.OwnsView ? null : view;
+                if (options.IsExpensive)
+                {
+                    view.UseForScan();
+                }
+
                 return await read.RunAsync(new ReadContext(this, view, options, age));
             }
         }

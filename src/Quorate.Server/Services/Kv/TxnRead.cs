@@ -30,8 +30,13 @@ internal readonly struct TxnRead(TxnCommand txn) : IRead<ApplyResult>
             await values.Scheduler.SwitchToAsync(WorkKind.Read);
         }
 
-        // A cold read may need the disk, so it must not run inline.
-        var isCold = pending.IsCold();
+        if (options.IsExpensive)
+        {
+            pending.UseForScan();
+        }
+
+        // A cold read may need the disk, so it must not run inline. See ValueReads.IsCold for expensive reads.
+        var isCold = !options.IsExpensive && pending.IsCold();
         if (options.Memory is { } memory)
         {
             // Measure the response, to know how much memory to reserve. Measuring needs the values themselves, which

@@ -14,7 +14,6 @@ namespace Quorate.Server.Services;
 /// <param name="logger">Logs I/O errors. Damaged data is logged by the member instead.</param>
 internal sealed class ValueReads(WorkScheduler scheduler, TimeProvider time, ILogger logger)
 {
-    private const int SampleKeys = 64;
     private static readonly TimeSpan LogInterval = TimeSpan.FromSeconds(10);
 
     private long _errorLoggedAt;
@@ -25,21 +24,11 @@ internal sealed class ValueReads(WorkScheduler scheduler, TimeProvider time, ILo
 
     /// <summary>Whether a query may wait for the disk. The check itself never waits for it.</summary>
     /// <remarks>
-    /// For an expensive range read, only the first keys are checked, because checking all would double the read's cost.
-    /// If a later key does need the disk, the wait delays only other expensive reads.
+    /// An expensive read is not checked, because that would double its cost. It starts inline, and moves to a disk
+    /// thread at the first value that is not in memory.
     /// </remarks>
     public static bool IsCold(ReadView view, in RangeQuery query, CallOptions options) =>
-        query.RangeEnd.IsEmpty || !options.IsExpensive
-            ? view.IsCold(query)
-            : view.IsCold(query with
-            {
-                Limit = query.Limit is > 0 and < SampleKeys ? query.Limit : SampleKeys,
-                OrderBy = SortTarget.Key,
-
-                // With its filter, the check might scan the whole range for its sample.
-                KeyFilter = null,
-                KeysOnly = query.KeysOnly && query.OrderBy != SortTarget.Value,
-            });
+        !options.IsExpensive && view.IsCold(query);
 
     /// <summary>
     /// Whether the view has any segment files, so that a read may have to wait for the disk. Used for reads that do not
@@ -102,13 +91,12 @@ internal sealed class ValueReads(WorkScheduler scheduler, TimeProvider time, ILo
         {
             if (!isCold)
             {
-                // An expensive read is already scheduled apart from short requests, so it may block.
-                return new(options.IsExpensive ? read(state) : RunWithoutBlocking(state, read));
+                return new(RunWithoutBlocking(state, read));
             }
         }
         catch (Exception fault) when (fault is BlockingReadException or StorageException)
         {
-            // The inline read found a value that is no longer cached, or is unreadable. Retry on a disk thread.
+            // The inline read found a value that is not in memory, or is unreadable. Retry on a disk thread.
         }
 
         return RunColdAsync(state, read, options);

@@ -118,7 +118,7 @@ internal sealed class LeaseCalls(IHostedMember member, KvCalls kv, UserLimits li
             }
 
             return new LeaseLookup(
-                WithTimeLeft(lease, view.Revision), view.Revision, withKeys ? view.FindLeased([id]) : []);
+                WithTimeLeft(lease, view.Revision), view.Revision, withKeys ? view.KeysOf(id) : []);
         }
     }
 
@@ -178,5 +178,5 @@ internal readonly record struct LeaseFound(Lease Lease, long SecondsLeft, Revisi
 /// <summary>The result of reading a lease.</summary>
 /// <param name="Found">The lease, or null.</param>
 /// <param name="At">The store's revision.</param>
-/// <param name="Keys">Its keys, if they were requested.</param>
-internal readonly record struct LeaseLookup(LeaseFound? Found, Revision At, IReadOnlyList<byte[]> Keys);
+/// <param name="Keys">Its keys, if they were requested. Their bytes belong to the store.</param>
+internal readonly record struct LeaseLookup(LeaseFound? Found, Revision At, LeaseKeys.Entry[] Keys);

@@ -7,6 +7,11 @@ internal sealed class ByteChain : IBufferWriter<byte>
 {
     private const int PieceBytesMin = 512;
 
+    // The pool has too few buffers for a longer chain. It continues on the large object heap, where the garbage
+    // collector does not move its bytes.
+    private const int PooledBytesMax = 4 << 20;
+    private const int UnpooledPieceBytes = 1 << 20;
+
     private Piece? _first;
     private Piece? _last;
 
@@ -23,7 +28,12 @@ internal sealed class ByteChain : IBufferWriter<byte>
         {
             // A longer chain gets a larger new buffer, because it is likely to receive more data.
             var usual = (int)Math.Clamp(2 * Length, PieceBytesMin, Frame.PayloadBytesMax);
-            var piece = new Piece(ArrayPool<byte>.Shared.Rent(Math.Max(sizeHint, usual)));
+            var piece = Length < PooledBytesMax
+                ? new Piece(ArrayPool<byte>.Shared.Rent(Math.Max(sizeHint, usual)))
+                : new Piece(GC.AllocateUninitializedArray<byte>(Math.Max(sizeHint, UnpooledPieceBytes)))
+                {
+                    IsPooled = false,
+                };
             Link(piece, piece);
         }
 
@@ -100,7 +110,11 @@ internal sealed class ByteChain : IBufferWriter<byte>
         Length -= count;
         while (_first is { Written.IsEmpty: true } taken)
         {
-            ArrayPool<byte>.Shared.Return(taken.Bytes);
+            if (taken.IsPooled)
+            {
+                ArrayPool<byte>.Shared.Return(taken.Bytes);
+            }
+
             _first = taken.Next;
         }
 
@@ -126,6 +140,8 @@ internal sealed class ByteChain : IBufferWriter<byte>
     private sealed class Piece(byte[] bytes)
     {
         public byte[] Bytes => bytes;
+
+        public bool IsPooled { get; init; } = true;
 
         public int Start { get; set; }
 

@@ -39,6 +39,12 @@ internal sealed class RequestPipe(Http2Client client, Http2Stream stream) : Pipe
     // The length of the whole body; 0 if it is unknown, and null before the first bytes.
     private long? _announced;
 
+    /// <summary>
+    /// Whether a read reports the end of the body once the stream is closed, instead of throwing. Only for a handler
+    /// to which a complete body means nothing.
+    /// </summary>
+    public bool EndsWithStream { get; set; }
+
     /// <summary>Appends received body bytes.</summary>
     public void Write(ReadOnlySpan<byte> bytes, bool isEnd)
     {
@@ -73,22 +79,12 @@ internal sealed class RequestPipe(Http2Client client, Http2Stream stream) : Pipe
     {
         if (!Volatile.Read(ref _hasEnded))
         {
-            Fail(new IOException("The request stream was closed before the body was complete."));
+            End(EndsWithStream ? null : new IOException("The request stream was closed before the body was complete."));
         }
     }
 
     /// <summary>Ends the body with an error that the handler's next read throws.</summary>
-    public void Fail(Exception error)
-    {
-        lock (_writing)
-        {
-            if (!_hasEnded)
-            {
-                _hasEnded = true;
-                _pipe.Writer.Complete(error);
-            }
-        }
-    }
+    public void Fail(Exception error) => End(error);
 
     /// <inheritdoc/>
     public override async ValueTask<ReadResult> ReadAsync(CancellationToken cancellationToken = default)
@@ -99,7 +95,9 @@ internal sealed class RequestPipe(Http2Client client, Http2Stream stream) : Pipe
             Allow(_examined + WideBytes);
         }
 
-        var result = await _pipe.Reader.ReadAsync(cancellationToken);
+        var result = EndsWithStream
+            ? await ReadUntilClosedAsync(cancellationToken)
+            : await _pipe.Reader.ReadAsync(cancellationToken);
         _shown = result.Buffer;
         return result;
     }
@@ -148,6 +146,32 @@ internal sealed class RequestPipe(Http2Client client, Http2Stream stream) : Pipe
     {
         Abort();
         LeavePlace();
+    }
+
+    private void End(Exception? error)
+    {
+        lock (_writing)
+        {
+            if (!_hasEnded)
+            {
+                _hasEnded = true;
+                _pipe.Writer.Complete(error);
+            }
+        }
+    }
+
+    private async ValueTask<ReadResult> ReadUntilClosedAsync(CancellationToken cancellationToken)
+    {
+        using var waking = cancellationToken.UnsafeRegister(
+            static pipe => ((RequestPipe)pipe!).CancelPendingRead(), this);
+        var result = await _pipe.Reader.ReadAsync(CancellationToken.None);
+        if (stream.IsClosed)
+        {
+            return new ReadResult(result.Buffer, isCanceled: false, isCompleted: true);
+        }
+
+        cancellationToken.ThrowIfCancellationRequested();
+        return result;
     }
 
     private async Task WaitForTurnAsync(CancellationToken cancellationToken)

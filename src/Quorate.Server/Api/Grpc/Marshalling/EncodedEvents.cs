@@ -9,8 +9,7 @@ namespace Quorate.Server.Api.Grpc.Marshalling;
 /// <param name="capacity">How many events are expected.</param>
 internal sealed class EncodedEvents(WatchResponse rest, int capacity = 0)
 {
-    // Each item is a WatchResponse with one event. Protobuf parses concatenated messages as one merged message.
-    private readonly List<byte[]> _events = new(capacity);
+    private readonly List<EncodedEvent> _events = new(capacity);
 
     /// <summary>The response without its events.</summary>
     public WatchResponse Rest => rest;
@@ -23,9 +22,6 @@ internal sealed class EncodedEvents(WatchResponse rest, int capacity = 0)
     /// <summary>The encoded size of the whole response, which protobuf limits to 2 GiB.</summary>
     public int MessageLength => checked((int)(rest.CalculateSize() + EventBytes));
 
-    /// <summary>Encodes an event for <see cref="Add"/>.</summary>
-    public static byte[] Encode(Event change) => new WatchResponse { Events = { change } }.ToByteArray();
-
     /// <summary>Serializes the response as a WatchResponse.</summary>
     public static void Serialize(EncodedEvents response, SerializationContext context)
     {
@@ -35,7 +31,7 @@ internal sealed class EncodedEvents(WatchResponse rest, int capacity = 0)
         var events = new GatheringWriter(output);
         foreach (var encoded in response._events)
         {
-            events.Write(encoded);
+            encoded.WriteTo(ref events);
         }
 
         events.End();
@@ -43,7 +39,7 @@ internal sealed class EncodedEvents(WatchResponse rest, int capacity = 0)
     }
 
     /// <summary>Appends an encoded event.</summary>
-    public void Add(byte[] encoded)
+    public void Add(EncodedEvent encoded)
     {
         _events.Add(encoded);
         EventBytes += encoded.Length;
@@ -52,7 +48,7 @@ internal sealed class EncodedEvents(WatchResponse rest, int capacity = 0)
     /// <summary>Decodes the response for an in-process caller. Call it only once.</summary>
     public WatchResponse ToMessage()
     {
-        _events.ForEach(encoded => rest.MergeFrom(encoded.AsSpan()));
+        _events.ForEach(encoded => rest.Events.Add(encoded.ToMessage()));
         return rest;
     }
 }

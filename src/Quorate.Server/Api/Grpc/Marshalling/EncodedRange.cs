@@ -28,6 +28,9 @@ internal sealed class EncodedRange(long bytesMax, MemoryReservation? memory = nu
     // round each buffer's size up, and keep the memory after use.
     private const int PooledBytesMax = 4 << 20;
 
+    // The response's size is estimated once this much of it has been read.
+    private const int SampleBytes = 64 << 10;
+
     // The extra memory reserved per key for the objects and field names of a JSON response. The reservation multiplies
     // this by its Weight, as it does for keys and values, to cover the copies made for JSON.
     private const int JsonBytesPerKey = 48;
@@ -40,6 +43,8 @@ internal sealed class EncodedRange(long bytesMax, MemoryReservation? memory = nu
     private int _free = -1;
     private long _length;
     private long _charge;
+    private long _keys;
+    private long _expectedKeys;
 
     /// <summary>
     /// The memory to reserve before retrying a read that exceeded the memory budget and so returned no keys. It is 0 if
@@ -56,11 +61,19 @@ internal sealed class EncodedRange(long bytesMax, MemoryReservation? memory = nu
     /// </summary>
     public int SentBytes { get; init; }
 
+    /// <summary>
+    /// Whether the caller can send the response in pieces instead. If so, a response that looks too large for pooled
+    /// buffers becomes full after its first keys.
+    /// </summary>
+    public bool CanBeStreamed { get; init; }
+
     /// <summary>The response without its key-values.</summary>
     public RangeResponse Rest { get; } = new();
 
     /// <summary>The size of the range when encoded as a RangeResponse.</summary>
     public int MessageLength => checked((int)(Rest.CalculateSize() + _length + SentBytes));
+
+    private bool LooksTooLarge => _length >= SampleBytes && _length * _expectedKeys > PooledBytesMax * _keys;
 
     /// <summary>Serializes the range as a RangeResponse and releases its buffers.</summary>
     public static void Serialize(EncodedRange range, SerializationContext context)
@@ -111,7 +124,7 @@ internal sealed class EncodedRange(long bytesMax, MemoryReservation? memory = nu
     public bool TryTake(in StoredKeyValue kv)
     {
         var length = KvEncoder.LengthOf(kv, out var fieldsLength);
-        if (_length > 0 && _length + length > bytesMax)
+        if ((_length > 0 && _length + length > bytesMax) || LooksTooLarge)
         {
             IsFull = true;
             return false;
@@ -125,8 +138,12 @@ internal sealed class EncodedRange(long bytesMax, MemoryReservation? memory = nu
         }
 
         new KvEncoder(Take(length)).Write(kv, fieldsLength);
+        _keys++;
         return true;
     }
+
+    /// <inheritdoc/>
+    void IRangeSink.Expect(long count) => _expectedKeys = CanBeStreamed ? count : 0;
 
     /// <inheritdoc/>
     public void Clear()
@@ -172,7 +189,7 @@ internal sealed class EncodedRange(long bytesMax, MemoryReservation? memory = nu
         }
 
         _pieces.Clear();
-        (_length, _free) = (0, -1);
+        (_length, _keys, _free) = (0, 0, -1);
     }
 
     /// <summary>Writes the fields without a length prefix, and releases the buffers.</summary>

@@ -7,7 +7,7 @@ internal ref struct GatheringWriter(IBufferWriter<byte> output)
 {
     // The minimum buffer size to request from the writer. Without it, a disconnected client's stream would return
     // one-byte buffers, and the response would be copied byte by byte.
-    private const int SpaceMin = 1024;
+    public const int SpaceMin = 1024;
 
     private Span<byte> _space;
     private int _used;
