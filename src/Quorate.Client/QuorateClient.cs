@@ -71,6 +71,12 @@ public sealed class QuorateClient : IQuorateClient, IDisposable
     private QuorateClient(QuorateClientOptions options, CallInvoker? calls)
     {
         var endpoints = _endpoints = new EndpointPool(options, calls);
+        Prefix = options.Prefix;
+        if (options.PrefixOrigin is { } origin)
+        {
+            Logger.PrefixUsed(Prefix.ToString(), origin);
+        }
+
         _leader = new LeaderFinder(endpoints, options);
         _renewer = new LeaseRenewer(endpoints, options);
         var caller = new Caller(endpoints, _leader, options);
@@ -155,6 +161,9 @@ public sealed class QuorateClient : IQuorateClient, IDisposable
 
     /// <inheritdoc/>
     public IReadOnlyList<string> Endpoints => _endpoints.Names;
+
+    /// <summary>Gets the prefix that the client adds to every key. It is empty if there is none.</summary>
+    public Bytes Prefix { get; }
 
     internal ILogger Logger => _endpoints.Logger;
 

@@ -38,7 +38,13 @@ public sealed partial record QuorateClientOptions
     public IConfigurationSection? BoundPrefix
     {
         get => null;
-        set => _prefix = SettingsReader.ReadPrefix(value) ?? _prefix;
+        set
+        {
+            if (value?.Value is { Length: > 0 } prefix)
+            {
+                SetPrefix(prefix, value.Path);
+            }
+        }
     }
 
     /// <summary>Lets a configuration binder set <see cref="ConnectTimeout"/>. Do not use it in code.</summary>

@@ -54,7 +54,7 @@ public sealed partial record QuorateClientOptions
     /// </remarks>
     /// <value>The default is empty, for no prefix.</value>
     [ConfigurationKeyName(NotBound)]
-    public Bytes Prefix { get => _prefix; init => _prefix = value.Span; }
+    public Bytes Prefix { get => _prefix; init => SetPrefix(value, "the application's code"); }
 
     /// <summary>
     /// Gets how long to wait for a TCP connection, and then for its TLS handshake, before trying the next endpoint. It
@@ -175,11 +175,25 @@ public sealed partial record QuorateClientOptions
     /// <summary>The prefix of new options. The test kit sets it to run whole test suites with a prefix.</summary>
     internal static Bytes DefaultPrefix { get; set; }
 
+    /// <summary>Gets where the prefix was set, for the log. It is null if the application has set none.</summary>
+    internal string? PrefixOrigin { get; private set; }
+
     /// <summary>Gets the dialer. Tests replace it to control DNS.</summary>
     internal Dialer Dialer { get; init; } = Calls.Connections.Dialer;
 
     /// <summary>Gets the cluster that every new connection must lead to. Only learned endpoints have one.</summary>
     internal ulong? RequiredClusterId { get; init; }
+
+    /// <summary>Sets the prefix, and records the setting that it came from.</summary>
+    internal void SetPrefix(Bytes prefix, string origin)
+    {
+        // Configuration binders assign a property its current value again, which must not hide the origin.
+        if (prefix != _prefix)
+        {
+            _prefix = prefix.Span;
+            PrefixOrigin = prefix.IsEmpty ? null : origin;
+        }
+    }
 
     /// <summary>Returns every reason why a client cannot be created with these options.</summary>
     internal List<string> FindErrors()

@@ -30,6 +30,10 @@ internal static partial class ClientLog
         "Failed to read the member list from {Endpoint}, so the endpoints stay unchanged: {Cause}")]
     public static partial void MemberListRejected(this ILogger logger, string endpoint, string cause);
 
+    // Event id 4041 belongs to PrefixLog.
+    [LoggerMessage(4040, LogLevel.Information, "Using the key prefix '{Prefix}', set by {Origin}.")]
+    public static partial void PrefixUsed(this ILogger logger, string prefix, string origin);
+
     [LoggerMessage(4009, LogLevel.Error, "A ConnectionStateChanged handler threw an exception.")]
     public static partial void StateHandlerFailed(this ILogger logger, Exception error);
 

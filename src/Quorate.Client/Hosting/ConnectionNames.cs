@@ -29,8 +29,9 @@ internal static class ConnectionNames
     public static string PathOf(string name) => $"ConnectionStrings:{name}";
 
     /// <summary>Returns the connection string with that name, or null if it is missing or empty.</summary>
-    public static string? FindConnectionString(this IConfiguration configuration, string name) =>
-        FormsOf(name).Select(configuration.GetConnectionString).LastOrDefault(static value => value is { Length: > 0 });
+    public static IConfigurationSection? FindConnectionString(this IConfiguration configuration, string name) =>
+        FormsOf(name).Select(form => configuration.GetSection(PathOf(form)))
+            .LastOrDefault(static section => section.Value is { Length: > 0 });
 
     /// <summary>Whether there is a connection string or a section of <c>Aspire:Quorate</c> with that name.</summary>
     public static bool HasConnection(this IConfiguration configuration, string name) =>
@@ -54,13 +55,16 @@ internal static class ConnectionNames
         {
             if (section == source && section["ConnectionString"] is { Length: > 0 } own)
             {
-                settings.ConnectionString = own;
+                settings.SetConnectionString(own, $"{section.Path}:ConnectionString");
             }
 
             SettingsReader.ReadProperties(section, settings);
         }
 
         settings.ConnectionName = name;
-        settings.ConnectionString = named ?? settings.ConnectionString;
+        if (named is not null)
+        {
+            settings.SetConnectionString(named.Value, named.Path);
+        }
     }
 }

@@ -88,11 +88,10 @@ public static class QuorateClientServiceCollectionExtensions
         this IServiceCollection services, string name, Action<IServiceProvider, QuorateClientSettings> configure) =>
         Add(services, CheckName(name), configure);
 
-    private static IServiceCollection Add(
+    /// <summary>Registers a client that is not created until an integration needs it.</summary>
+    internal static void AddOnDemand(
         IServiceCollection services, string? name, Action<IServiceProvider, QuorateClientSettings> configure)
     {
-        ArgumentNullException.ThrowIfNull(services);
-        ArgumentNullException.ThrowIfNull(configure);
         services.AddOptions<QuorateClientSettings>(name)
             .Configure<IServiceProvider>((settings, provider) => configure(provider, settings))
             .ValidateOnStart();
@@ -101,11 +100,23 @@ public static class QuorateClientServiceCollectionExtensions
         services.TryAdd(name is null
             ? ServiceDescriptor.Singleton(Create)
             : ServiceDescriptor.KeyedSingleton(name, (provider, _) => Create(provider)));
-        return services;
 
-        IQuorateClient Create(IServiceProvider provider) => new QuorateClient(
-            provider, provider.GetRequiredService<IOptionsMonitor<QuorateClientSettings>>().Get(name).ToOptions());
+        IQuorateClient Create(IServiceProvider provider) =>
+            new QuorateClient(provider, SettingsOf(provider, name).ToOptions());
     }
+
+    private static IServiceCollection Add(
+        IServiceCollection services, string? name, Action<IServiceProvider, QuorateClientSettings> configure)
+    {
+        ArgumentNullException.ThrowIfNull(services);
+        ArgumentNullException.ThrowIfNull(configure);
+        AddOnDemand(services, name, configure);
+        PrefixCheck.Add(services, name, provider => SettingsOf(provider, name).PrefixSetting);
+        return services;
+    }
+
+    private static QuorateClientSettings SettingsOf(IServiceProvider services, string? name) =>
+        services.GetRequiredService<IOptionsMonitor<QuorateClientSettings>>().Get(name);
 
     private static string CheckName(string name)
     {

@@ -11,6 +11,7 @@ public sealed class QuorateClientSettings
 {
     // There is no default endpoint: a missing setting must not send writes to whatever runs on this machine.
     private QuorateClientOptions _options = new() { Endpoints = [] };
+    private string? _connectionString;
     private string? _readError;
 
     /// <summary>
@@ -19,18 +20,8 @@ public sealed class QuorateClientSettings
     /// </summary>
     public string? ConnectionString
     {
-        get;
-        set
-        {
-            // Skip an unchanged value, which the configuration binder assigns again. Parsing it again would overwrite
-            // properties that were set in the meantime.
-            if (value is not null && value != field)
-            {
-                Read(() => SettingsReader.ReadConnectionString(value, this));
-            }
-
-            field = value;
-        }
+        get => _connectionString;
+        set => SetConnectionString(value, "the connection string");
     }
 
     /// <summary>Gets or sets the members' addresses. Either this or <see cref="ConnectionString"/> is needed.</summary>
@@ -184,6 +175,8 @@ public sealed class QuorateClientSettings
     /// <summary>The name of the connection string that was looked up, if any.</summary>
     internal string? ConnectionName { get; set; }
 
+    internal PrefixSetting PrefixSetting => new(Prefix, _options.PrefixOrigin ?? "default");
+
     internal bool HasEndpoints => Endpoints.Count > 0 || ConnectionString is not null;
 
     /// <summary>Validates the settings and converts them to options for a <see cref="QuorateClient"/>.</summary>
@@ -218,6 +211,22 @@ public sealed class QuorateClientSettings
 
         return errors.Count == 0 ? options : throw new ArgumentException(string.Join("; ", errors));
     }
+
+    /// <summary>Sets <see cref="ConnectionString"/>, and records where its prefix came from.</summary>
+    internal void SetConnectionString(string? text, string origin)
+    {
+        // Skip an unchanged value, which the configuration binder assigns again. Parsing it again would overwrite
+        // properties that were set in the meantime.
+        if (text is not null && text != _connectionString)
+        {
+            Read(() => SettingsReader.ReadConnectionString(text, origin, this));
+        }
+
+        _connectionString = text;
+    }
+
+    /// <inheritdoc cref="QuorateClientOptions.SetPrefix"/>
+    internal void SetPrefix(Bytes prefix, string origin) => _options.SetPrefix(prefix, origin);
 
     /// <summary>
     /// Runs an action that reads settings. If it fails, the error is saved and reported later by validation.

@@ -17,7 +17,7 @@ internal static class SettingsReader
 
     private static readonly (string Key, Action<QuorateClientSettings, Setting> Apply)[] Scalars =
     [
-        ("Prefix", static (to, setting) => to.Prefix = setting.Value),
+        ("Prefix", static (to, setting) => to.SetPrefix(setting.Value, setting.Origin)),
         ("Timeout", static (to, setting) => to.CallTimeout = setting.ToDuration()),
         ("CallTimeout", static (to, setting) => to.CallTimeout = setting.ToDuration()),
         ("ConnectTimeout", static (to, setting) => to.ConnectTimeout = setting.ToDuration()),
@@ -47,8 +47,12 @@ internal static class SettingsReader
     public static void Read(IConfiguration configuration, QuorateClientSettings to)
     {
         // A section such as ConnectionStrings:Quorate has a value instead of children.
-        to.ConnectionString =
-            configuration["ConnectionString"] ?? (configuration as IConfigurationSection)?.Value ?? to.ConnectionString;
+        var child = configuration.GetSection("ConnectionString");
+        if ((child.Value is null ? configuration : child) is IConfigurationSection { Value: { } text } section)
+        {
+            to.SetConnectionString(text, section.Path);
+        }
+
         ReadProperties(configuration, to);
     }
 
@@ -62,7 +66,7 @@ internal static class SettingsReader
     }
 
     /// <summary>Applies <c>endpoints;Key=value;...</c>. Values are quoted as in ADO.NET.</summary>
-    public static void ReadConnectionString(string text, QuorateClientSettings to)
+    public static void ReadConnectionString(string text, string origin, QuorateClientSettings to)
     {
         var parts = text.Split(';', 2);
         var startsWithEndpoints = !parts[0].Contains('=', StringComparison.Ordinal);
@@ -84,7 +88,8 @@ internal static class SettingsReader
         to.Endpoints = endpoints.Length > 0 ? endpoints : to.Endpoints;
         Read(Lookup, to);
 
-        Setting? Lookup(string key) => pairs.TryGetValue(key, out var value) ? new(key, (string)value) : null;
+        Setting? Lookup(string key) =>
+            pairs.TryGetValue(key, out var value) ? new(key, (string)value) { Origin = origin } : null;
     }
 
     /// <summary>Reads a comma-separated list or an array. Returns null if the section does not exist.</summary>
@@ -101,10 +106,6 @@ internal static class SettingsReader
             : [.. section.GetChildren().Select(static child => child.Value)];
         return string.Join(',', lists).Split(',', Tidy);
     }
-
-    /// <summary>Returns null if the section has no value.</summary>
-    public static Bytes? ReadPrefix(IConfigurationSection? section) =>
-        section?.Value is { Length: > 0 } text ? (Bytes)text : default(Bytes?);
 
     public static ClientTlsOptions? ReadTls(IConfigurationSection? section, ClientTlsOptions? current) =>
         HasSettings(section, TlsKeys) ? ReadTls(key => Find(section!, key), current) : current;
@@ -172,6 +173,9 @@ internal static class SettingsReader
 
     private sealed record Setting(string Name, string Value)
     {
+        /// <summary>The configuration key that has this setting, alone or in a connection string.</summary>
+        public string Origin { get; init; } = Name;
+
         public bool ToBoolean() => bool.TryParse(Value, out var value) ? value : throw Invalid("true or false");
 
         public int ToInt32() =>

@@ -15,6 +15,13 @@ internal sealed partial class EmbeddedNodeBinder : IValidateOptions<EmbeddedNode
     {
         var values = new SettingValues(options);
         var source = new ConfigurationSettings(section, values.AddError);
+        var prefix = section.GetSection("Client:Prefix");
+        if (!string.IsNullOrWhiteSpace(prefix.Value))
+        {
+            // This property also records which setting the prefix came from, for the client's log.
+            options.Client = options.Client with { BoundPrefix = prefix };
+        }
+
         values.Read(source.Find);
         if (ToLogin(nameof(options.Join), values.JoinUser, values.JoinPassword) is { } join)
         {

@@ -57,6 +57,7 @@ public static class QuorateServerServiceCollectionExtensions
             services.TryAddSingleton<IQuorateClient>(static provider => new QuorateClient(
                 provider, provider.GetRequiredService<IOptions<EmbeddedNodeOptions>>().Value.Client,
                 provider.GetRequiredService<EmbeddedNode>().CallInvoker));
+            PrefixCheck.Add(services, key: null, FindPrefix);
         }
 
         return services.Replace(ServiceDescriptor.Singleton(provider =>
@@ -65,6 +66,13 @@ public static class QuorateServerServiceCollectionExtensions
             return new EmbeddedNode(
                 options, settings, provider.GetRequiredService<ILoggerFactory>(), provider.GetService<IMeterFactory>());
         }));
+    }
+
+    private static PrefixSetting FindPrefix(IServiceProvider services)
+    {
+        var prefix = services.GetRequiredService<IOptions<EmbeddedNodeOptions>>().Value.Client.Prefix;
+        var isConfigured = services.GetService<IConfiguration>()?[PrefixSetting.EmbeddedPath] == prefix.ToString();
+        return new(prefix, isConfigured ? PrefixSetting.EmbeddedPath : "EmbeddedNodeOptions.Client");
     }
 
     private static IServiceCollection AddBound(
