@@ -5,6 +5,8 @@ namespace Quorate.Orleans;
 /// <summary>The log messages of the Orleans providers.</summary>
 internal static partial class OrleansLog
 {
+    public const string Category = "Quorate.Orleans";
+
     [LoggerMessage(301, LogLevel.Warning, "Startup is waiting for the Quorate cluster: {Reason}")]
     public static partial void WaitingForCluster(this ILogger logger, string reason);
 
@@ -23,4 +25,21 @@ internal static partial class OrleansLog
     [LoggerMessage(
         305, LogLevel.Warning, "Failed to check for exited silos, so startup may wait for Orleans's probes. {Reason}")]
     public static partial void ExitedSilosNotChecked(this ILogger logger, string reason);
+
+    [LoggerMessage(
+        306, LogLevel.Warning,
+        "Found {Count} keys under '{Keys}', and none under the key prefix '{Prefix}', set by {Origin}. Orleans "
+        + "continues with the existing keys, without the prefix. To move to the prefix, stop all silos and Orleans "
+        + "clients, run `{Command}`, and add the Prefix to {Connection}. If the keys belong to another application, "
+        + "only add the Prefix there.")]
+    public static partial void UnprefixedKeysUsed(
+        this ILogger logger, long count, string keys, string prefix, string? origin, string command, string connection);
+
+    [LoggerMessage(
+        307, LogLevel.Warning,
+        "Found {Count} keys under '{Keys}', which are not used, because Orleans has keys under the key prefix "
+        + "'{Prefix}'. Silos of Quorate.Orleans 0.2.0 or earlier would use them, and form a second cluster. If there "
+        + "are no such silos of this application, add the Prefix to {Connection} to skip this check.")]
+    public static partial void UnprefixedKeysIgnored(
+        this ILogger logger, long count, string keys, string prefix, string connection);
 }

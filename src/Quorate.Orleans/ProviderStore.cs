@@ -14,7 +14,8 @@ namespace Quorate.Orleans;
 /// original could still arrive after a later delete and recreate the key. Only the Quorate client can resend safely,
 /// because its write ID identifies the duplicate.
 /// </remarks>
-internal sealed class ProviderStore(IQuorateClient client, string prefix, TimeSpan startupTimeout, ILogger logger)
+internal sealed class ProviderStore(
+    IQuorateClient configured, NamedConnection? connection, string prefix, TimeSpan startupTimeout, ILogger logger)
 {
     private static readonly TimeSpan StartupRetryDelay = TimeSpan.FromMilliseconds(500);
 
@@ -28,16 +29,16 @@ internal sealed class ProviderStore(IQuorateClient client, string prefix, TimeSp
     /// <summary>The prefix of the service's keys. It ends with a slash.</summary>
     public string Prefix => prefix;
 
-    public IQuorateClient Client => client;
+    public Supervisor Supervisor => LeaseClient.SupervisorOf(configured.Lease);
 
     public ILogger Logger => logger;
 
     public static ProviderStore Create(IServiceProvider services, QuorateProviderOptions options) => new(
         services.GetQuorateClient(options.ClientKey),
-        options.Prefix
-            + $"{KeySegment.Escape(services.GetRequiredService<IOptions<ClusterOptions>>().Value.ServiceId)}/",
+        options.ClientKey is { } key ? services.GetKeyedService<NamedConnection>(key) : null,
+        ProviderKeys.ServicePrefixOf(services, options),
         services.GetRequiredService<IOptions<ClusterMembershipOptions>>().Value.MaxJoinAttemptTime,
-        services.GetRequiredService<ILoggerFactory>().CreateLogger("Quorate.Orleans"));
+        services.GetRequiredService<ILoggerFactory>().CreateLogger(OrleansLog.Category));
 
     public static Op PutJson<T>(string key, T value) =>
         new Op.Put(key, JsonSerializer.SerializeToUtf8Bytes(value, Json));
@@ -54,6 +55,11 @@ internal sealed class ProviderStore(IQuorateClient client, string prefix, TimeSp
         }
     }
 
+    /// <summary>Returns the client that has the provider's keys.</summary>
+    /// <exception cref="QuorateException">The cluster had to be read, which failed.</exception>
+    public Task<IQuorateClient> FindClientAsync(CancellationToken cancellationToken) =>
+        connection?.ChooseClientAsync(cancellationToken) ?? Task.FromResult(configured);
+
     /// <summary>
     /// Waits until the cluster serves reads. If its nodes are embedded in the Orleans silos, it has no quorum until
     /// enough other silos have started.
@@ -65,18 +71,20 @@ internal sealed class ProviderStore(IQuorateClient client, string prefix, TimeSp
         GetAsync(keys, options: null, cancellationToken);
 
     public Task<GetAnswer> GetAsync(KeyRange keys, GetOptions? options, CancellationToken cancellationToken) =>
-        TranslateErrorsAsync(client.Kv.GetAsync(keys, options, cancellationToken));
+        TranslateErrorsAsync(CallAsync(kv => kv.GetAsync(keys, options, cancellationToken), cancellationToken));
 
     /// <summary>Applies the writes atomically. Returns their ETag, or null if a condition did not hold.</summary>
     public async Task<string?> TryWriteAsync(Compare[] conditions, Op[] writes, CancellationToken cancellationToken)
     {
         var txn = new Txn { If = conditions, Then = writes };
-        var response = await TranslateErrorsAsync(client.Kv.TxnAsync(txn, cancellationToken)).ConfigureAwait(false);
+        var call = CallAsync(kv => kv.TxnAsync(txn, cancellationToken), cancellationToken);
+        var response = await TranslateErrorsAsync(call).ConfigureAwait(false);
         return response.Succeeded ? ETag.Of(response.Header.Revision) : null;
     }
 
-    public Task DeletePrefixAsync(string keyPrefix, CancellationToken cancellationToken) =>
-        TranslateErrorsAsync(client.Kv.DeleteAsync(KeyRange.Prefix(keyPrefix), options: null, cancellationToken));
+    public Task DeletePrefixAsync(string keyPrefix, CancellationToken cancellationToken) => TranslateErrorsAsync(
+        CallAsync(
+            kv => kv.DeleteAsync(KeyRange.Prefix(keyPrefix), options: null, cancellationToken), cancellationToken));
 
     // Replaces the Quorate client's exceptions. Orleans sends exceptions to a grain's caller, but cannot serialize
     // these, even as inner exceptions.
@@ -92,6 +100,12 @@ internal sealed class ProviderStore(IQuorateClient client, string prefix, TimeSp
         }
     }
 
+    private async Task<T> CallAsync<T>(Func<IKvClient, Task<T>> call, CancellationToken cancellationToken)
+    {
+        var client = await FindClientAsync(cancellationToken).ConfigureAwait(false);
+        return await call(client.Kv).ConfigureAwait(false);
+    }
+
     private async Task<GetAnswer> ProbeAsync(CancellationToken cancellationToken)
     {
         var startedAt = TimeProvider.System.GetTimestamp();
@@ -99,6 +113,7 @@ internal sealed class ProviderStore(IQuorateClient client, string prefix, TimeSp
         {
             try
             {
+                var client = await FindClientAsync(cancellationToken).ConfigureAwait(false);
                 return await client.Kv.GetAsync(prefix, options: null, cancellationToken).ConfigureAwait(false);
             }
             catch (QuorateException error) when (TimeProvider.System.GetElapsedTime(startedAt) < startupTimeout

@@ -10,7 +10,7 @@ internal sealed class QuorateGrainStorage(
     string name, ProviderStore store, IGrainStorageSerializer serializer, IActivatorProvider activators)
     : IGrainStorage, ILifecycleParticipant<ISiloLifecycle>
 {
-    private readonly string _prefix = $"{store.Prefix}state/{KeySegment.Escape(name)}/";
+    private readonly string _prefix = store.Prefix + ProviderKeys.State(name);
 
     public void Participate(ISiloLifecycle lifecycle) => lifecycle.Subscribe(
         $"{nameof(QuorateGrainStorage)}-{name}", ServiceLifecycleStage.ApplicationServices,

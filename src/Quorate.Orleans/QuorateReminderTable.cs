@@ -10,7 +10,7 @@ internal sealed class QuorateReminderTable(ProviderStore store) : IReminderTable
 
     private static readonly GetOptions Page = new() { Limit = 1000 };
 
-    private readonly string _prefix = $"{store.Prefix}reminders/";
+    private readonly string _prefix = store.Prefix + ProviderKeys.Reminders;
 
     public Task StartAsync(CancellationToken cancellationToken) => store.WaitUntilAvailableAsync(cancellationToken);
 

@@ -1,5 +1,3 @@
-using Quorate.Client;
-
 namespace Quorate.Orleans;
 
 /// <summary>Adds the provider's work to the silo's lifecycle, unless another provider has replaced the table.</summary>
@@ -27,7 +25,7 @@ internal sealed class ClusteringLifecycle(IMembershipTable table, ILocalSiloDeta
 
     private Task StartAsync(SiloMembershipTable own, ExitedSilos exited)
     {
-        var supervisor = LeaseClient.SupervisorOf(own.Store.Client.Lease);
+        var supervisor = own.Store.Supervisor;
         _work = Task.WhenAll(
             RunAsync("Orleans membership watch", new MembershipWatcher(own).WatchAsync),
             RunAsync("check for exited Orleans silos", exited.RecheckAsync));

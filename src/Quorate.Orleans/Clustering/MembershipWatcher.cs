@@ -18,7 +18,8 @@ internal sealed class MembershipWatcher(SiloMembershipTable table)
         {
             try
             {
-                await foreach (var _ in table.Store.Client.Watch.WatchAsync(table.RowsAndVersion, Options, stopped)
+                var client = await table.Store.FindClientAsync(stopped).ConfigureAwait(false);
+                await foreach (var _ in client.Watch.WatchAsync(table.RowsAndVersion, Options, stopped)
                     .ConfigureAwait(false))
                 {
                     await table.RefreshSiloAsync(stopped).ConfigureAwait(false);

@@ -133,7 +133,7 @@ internal class QuorateMembershipTable(ProviderStore store, string ownClusterId) 
         return isWritten;
     }
 
-    private string PrefixOf(string clusterId) => $"{store.Prefix}clusters/{KeySegment.Escape(clusterId)}/";
+    private string PrefixOf(string clusterId) => store.Prefix + ProviderKeys.Cluster(clusterId);
 
     private string RowKey(MembershipEntry entry) => Rows + entry.SiloAddress.ToParsableString();
 

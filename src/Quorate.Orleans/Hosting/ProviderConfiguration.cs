@@ -1,10 +1,12 @@
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using Orleans.Providers;
 using Orleans.Storage;
 using Quorate.Client;
 using Quorate.Orleans;
+using static Microsoft.Extensions.DependencyInjection.QuorateClientServiceCollectionExtensions;
 
 [assembly: RegisterProvider("Quorate", "Clustering", "Silo", typeof(ProviderConfiguration.Clustering))]
 [assembly: RegisterProvider("Quorate", "Clustering", "Client", typeof(ProviderConfiguration.Clustering))]
@@ -49,7 +51,15 @@ internal static class ProviderConfiguration
         if (section.Find("ConnectionString") is { } own)
         {
             var ownPath = $"{section.Path}:ConnectionString";
-            services.AddKeyedQuorateClient(ownPath, own);
+            AddOnDemand(services, ownPath, (provider, settings) =>
+            {
+                settings.SetConnectionString(own, ownPath);
+                if (settings.Prefix.IsEmpty)
+                {
+                    var logger = provider.GetRequiredService<ILoggerFactory>().CreateLogger(OrleansLog.Category);
+                    PrefixSetting.FindIn(root)?.WarnUnused(logger, $"the client of {section.Path}");
+                }
+            });
             return ownPath;
         }
 
@@ -61,16 +71,19 @@ internal static class ProviderConfiguration
         }
 
         var path = ConnectionNames.PathOf(name);
-        services.AddKeyedQuorateClient(path, settings => settings.Read(() =>
+        if (services.Any(service => service.ServiceType == typeof(IQuorateClient) && path.Equals(service.ServiceKey)))
         {
-            root.ReadConnection(name, settings);
+            // Reading the connection a second time would apply its sections over its connection string.
+            return path;
+        }
 
-            // Existing silos keep their keys under the prefix of the connection string alone, and must still find them.
-            if (root.FindConnectionString(name) is { } text)
-            {
-                settings.Prefix = new QuorateClientSettings { ConnectionString = text }.Prefix;
-            }
-        }));
+        AddOnDemand(services, path, (_, settings) => settings.Read(() => root.ReadConnection(name, settings)));
+        if (root.FindConnectionString(name) is { } named
+            && new QuorateClientSettings { ConnectionString = named.Value }.Prefix.IsEmpty)
+        {
+            services.AddKeyedSingleton(path, (provider, _) => new NamedConnection(provider, path));
+        }
+
         return path;
     }
 

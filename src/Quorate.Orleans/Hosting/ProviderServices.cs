@@ -19,12 +19,14 @@ internal static class ProviderServices
             new SiloMembershipTable(CreateStore(provider, Clustering), GetClusterId(provider), provider))
         .AddSingleton<ILifecycleParticipant<ISiloLifecycle>, ClusteringLifecycle>()
         .AddSingleton<ILifecycleParticipant<ISiloLifecycle>, ShutdownRetryLimit>()
+        .AddSingleton(FindClusterKeys)
         .AddOptions<QuorateProviderOptions>(Clustering);
 
     public static OptionsBuilder<QuorateProviderOptions> AddGateways(IServiceCollection services) => services
         .AddSingleton(static provider =>
             new QuorateMembershipTable(CreateStore(provider, Clustering), GetClusterId(provider)))
         .AddSingleton<IGatewayListProvider, QuorateGatewayListProvider>()
+        .AddSingleton(FindClusterKeys)
         .AddOptions<QuorateProviderOptions>(Clustering);
 
     public static OptionsBuilder<QuorateProviderOptions> AddReminders(IServiceCollection services)
@@ -32,11 +34,22 @@ internal static class ProviderServices
         services.AddReminders();
         return services
             .AddSingleton<IReminderTable>(static provider => new QuorateReminderTable(CreateStore(provider, Reminders)))
+            .AddSingleton(static provider =>
+                ProviderKeys.Create(provider, GetOptions(provider, Reminders), ProviderKeys.Reminders))
             .AddOptions<QuorateProviderOptions>(Reminders);
     }
 
     public static OptionsBuilder<QuorateGrainStorageOptions> AddStorage(IServiceCollection services, string name) =>
-        services.AddGrainStorage(name, CreateStorage).AddOptions<QuorateGrainStorageOptions>(name);
+        services.AddGrainStorage(name, CreateStorage)
+            .AddSingleton(provider => ProviderKeys.Create(
+                provider, provider.GetOptionsByName<QuorateGrainStorageOptions>(name), ProviderKeys.State(name)))
+            .AddOptions<QuorateGrainStorageOptions>(name);
+
+    private static ProviderKeys FindClusterKeys(IServiceProvider services) =>
+        ProviderKeys.Create(services, GetOptions(services, Clustering), ProviderKeys.Cluster(GetClusterId(services)));
+
+    private static QuorateProviderOptions GetOptions(IServiceProvider services, string name) =>
+        services.GetOptionsByName<QuorateProviderOptions>(name);
 
     private static string GetClusterId(IServiceProvider services) =>
         services.GetRequiredService<IOptions<ClusterOptions>>().Value.ClusterId;
@@ -53,5 +66,5 @@ internal static class ProviderServices
     }
 
     private static ProviderStore CreateStore(IServiceProvider services, string optionsName) =>
-        ProviderStore.Create(services, services.GetOptionsByName<QuorateProviderOptions>(optionsName));
+        ProviderStore.Create(services, GetOptions(services, optionsName));
 }

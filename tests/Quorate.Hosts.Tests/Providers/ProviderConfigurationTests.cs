@@ -28,9 +28,9 @@ public sealed class ProviderConfigurationTests(ProviderFixture node) : IClassFix
     }
 
     [Theory]
-    [InlineData("ConnectionStrings:kv", "")]
-    [InlineData("Aspire:Quorate:kv:ConnectionString", "app/")]
-    public void Named_connection_has_the_settings_of_its_section_but_stored_keys_do_not_move(string path, string prefix)
+    [InlineData("ConnectionStrings:kv")]
+    [InlineData("Aspire:Quorate:kv:ConnectionString")]
+    public void Named_connection_has_the_settings_of_its_section(string path)
     {
         var silo = node.Build(
             [
@@ -42,7 +42,7 @@ public sealed class ProviderConfigurationTests(ProviderFixture node) : IClassFix
 
         var settings = silo.GetRequiredService<IOptionsMonitor<QuorateClientSettings>>().Get("ConnectionStrings:kv");
 
-        Assert.Equal((TimeSpan.FromSeconds(83), prefix), (settings.CallTimeout, $"{settings.Prefix}"));
+        Assert.Equal((TimeSpan.FromSeconds(83), "app/"), (settings.CallTimeout, $"{settings.Prefix}"));
     }
 
     [Theory]
