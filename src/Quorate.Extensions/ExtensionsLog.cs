@@ -57,4 +57,8 @@ internal static partial class ExtensionsLog
         "Only the keys under '{Prefix}' are used. If the key beside them is not a settings document, end the prefix "
         + "with a slash. {Cause}")]
     public static partial void DocumentSkipped(this ILogger logger, string prefix, string cause);
+
+    [LoggerMessage(136, LogLevel.Warning,
+        "The key '{UsedKey}' hides '{HiddenKey}', because both define the same setting. Remove it from one of them.")]
+    public static partial void KeysCollide(this ILogger logger, string usedKey, string hiddenKey);
 }

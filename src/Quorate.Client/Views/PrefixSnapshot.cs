@@ -24,6 +24,12 @@ public sealed class PrefixSnapshot : IReadOnlyDictionary<Bytes, KeyValue>
 
     internal ImmutableSortedDictionary<Bytes, KeyValue> Items { get; }
 
+    /// <summary>
+    /// How often the view has read changes that its watch did not deliver, as after an outage or a restore. Between two
+    /// snapshots with the same count, every change was watched.
+    /// </summary>
+    internal long Gaps { get; init; }
+
     /// <inheritdoc/>
     public KeyValue this[Bytes key] => Items[key];
 
@@ -48,7 +54,7 @@ public sealed class PrefixSnapshot : IReadOnlyDictionary<Bytes, KeyValue>
     {
         if (update.Events.Count == 0)
         {
-            return new(Items, update.Revision);
+            return new(Items, update.Revision) { Gaps = Gaps };
         }
 
         var items = Items.ToBuilder();
@@ -64,6 +70,6 @@ public sealed class PrefixSnapshot : IReadOnlyDictionary<Bytes, KeyValue>
             }
         }
 
-        return new(items.ToImmutable(), update.Revision);
+        return new(items.ToImmutable(), update.Revision) { Gaps = Gaps };
     }
 }

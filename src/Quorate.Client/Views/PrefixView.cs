@@ -171,7 +171,9 @@ public sealed class PrefixView : IAsyncDisposable, IDisposable
         var loaded = await LoadAsync(_range, _closed.Token).ConfigureAwait(false);
 
         // Reuse the old items if nothing has changed, because readers compare them by reference.
-        Publish(loaded.Values.SequenceEqual(Current.Values) ? new(Current.Items, loaded.Revision) : loaded);
+        Publish(loaded.Values.SequenceEqual(Current.Values)
+            ? new(Current.Items, loaded.Revision) { Gaps = Current.Gaps }
+            : new(loaded.Items, loaded.Revision) { Gaps = Current.Gaps + 1 });
         _onStatus(null);
     }
 

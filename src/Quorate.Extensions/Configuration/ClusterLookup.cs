@@ -49,8 +49,9 @@ internal static class ClusterLookup
         }
 
         var section = isDefault ? $"{DefaultName}:Endpoints or " : "";
+        var prefixes = string.Join(", ", source.Prefixes);
         return settings.HasEndpoints ? settings : throw new InvalidOperationException(
-            $"No cluster is specified for the Quorate configuration prefix '{source.Prefix}'. Pass a connection string "
+            $"No cluster is specified for the Quorate configuration prefix '{prefixes}'. Pass a connection string "
             + $"or its name to AddQuorate, or set {section}{ConnectionNames.PathOf(source.ConnectionName)} in an "
             + "earlier configuration source.");
     }

@@ -24,7 +24,8 @@ internal sealed class FailureReporter
 
     private ILogger? _logger;
     private EmptyResult? _empty;
-    private string? _skippedDocument;
+    private HashSet<KeyWarning> _warnings = [];
+    private Action<ILogger>? _logOnce;
 
     public FailureReporter(string prefix, Action<QuorateLoadExceptionContext>? callback, Supervisor supervisor)
     {
@@ -41,22 +42,34 @@ internal sealed class FailureReporter
         lock (_gate)
         {
             _logger = loggers is null ? null : new SafeLogger(loggers.CreateLogger("Quorate.Configuration"));
+            LogOnce(_logOnce);
             _causes.Values.ToList().ForEach(Warn);
             LogEmpty();
-            LogSkippedDocument();
+            Log(_warnings);
         }
     }
 
-    /// <summary>Records why the document is not used, or null if it is. Each cause is logged once.</summary>
-    public void RecordSkippedDocument(string? cause)
+    /// <summary>Logs a message now, or else as soon as there is a logger.</summary>
+    public void LogOnce(Action<ILogger>? log)
     {
         lock (_gate)
         {
-            if (cause != _skippedDocument)
+            _logOnce = _logger is null ? log : null;
+            if (_logger is not null)
             {
-                _skippedDocument = cause;
-                LogSkippedDocument();
+                log?.Invoke(_logger);
             }
+        }
+    }
+
+    /// <summary>Records what is wrong with the current keys. Each warning is logged once while it applies.</summary>
+    public void RecordWarnings(IEnumerable<KeyWarning> warnings)
+    {
+        lock (_gate)
+        {
+            var previous = _warnings;
+            _warnings = [.. warnings];
+            Log(_warnings.Except(previous));
         }
     }
 
@@ -147,11 +160,19 @@ internal sealed class FailureReporter
 
     private string Describe(string cause) => $"The configuration under '{_prefix}' may be stale: {cause}";
 
-    private void LogSkippedDocument()
+    private void Log(IEnumerable<KeyWarning> warnings)
     {
-        if (_skippedDocument is not null)
+        foreach (var warning in warnings)
         {
-            _logger?.DocumentSkipped(_prefix, _skippedDocument);
+            switch (warning)
+            {
+                case KeyWarning.SkippedDocument(var prefix, var cause):
+                    _logger?.DocumentSkipped(prefix, cause);
+                    break;
+                case KeyWarning.Collision(var used, var hidden):
+                    _logger?.KeysCollide(used, hidden);
+                    break;
+            }
         }
     }
 

@@ -2,12 +2,11 @@ using System.Diagnostics;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
-using Microsoft.Extensions.Logging;
 using Quorate.Client;
 
 namespace Quorate.Extensions.Configuration;
 
-/// <summary>Finds the logger factory of the host that uses a configuration provider.</summary>
+/// <summary>Finds the services of the host that uses a configuration provider.</summary>
 /// <remarks>
 /// A provider is created before the service container, so it cannot get a logger from there. This class gets the host
 /// from the diagnostic event that every host builder publishes. The application therefore needs no extra registration
@@ -17,10 +16,10 @@ internal sealed class HostObserver
     : IObserver<DiagnosticListener>, IObserver<KeyValuePair<string, object?>>, IDisposable
 {
     private readonly IConfigurationStatus _provider;
-    private readonly Action<ILoggerFactory?> _onBuilt;
+    private readonly Action<IServiceProvider> _onBuilt;
     private readonly IDisposable _subscription;
 
-    public HostObserver(IConfigurationStatus provider, Action<ILoggerFactory?> onBuilt)
+    public HostObserver(IConfigurationStatus provider, Action<IServiceProvider> onBuilt)
     {
         (_provider, _onBuilt) = (provider, onBuilt);
         _subscription = DiagnosticListener.AllListeners.Subscribe(this);
@@ -40,7 +39,7 @@ internal sealed class HostObserver
         if (value.Value is IHost { Services: var services }
             && IConfigurationStatus.FindAll(services.GetService<IConfiguration>()).Contains(_provider))
         {
-            _onBuilt(services.GetService<ILoggerFactory>());
+            _onBuilt(services);
             Dispose();
         }
     }

@@ -1,10 +1,14 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using Quorate.Client;
 
 namespace Quorate.Extensions.Configuration;
 
-/// <summary>A JSON file with the latest settings of one prefix. It is replaced atomically.</summary>
-internal sealed partial class LastKnownGoodFile(string path, string prefix)
+/// <summary>A JSON file with the latest settings of one source. It is replaced atomically.</summary>
+/// <param name="path">The full path.</param>
+/// <param name="prefix">The prefixes of the source.</param>
+/// <param name="clientPrefix">The key prefix of its client.</param>
+internal sealed partial class LastKnownGoodFile(string path, string prefix, Bytes clientPrefix)
 {
     public string FullPath => path;
 
@@ -15,10 +19,17 @@ internal sealed partial class LastKnownGoodFile(string path, string prefix)
         try
         {
             var contents = ReadContents();
-            return contents?.Prefix == prefix ? contents.Settings
-                : throw new InvalidDataException(
-                    $"The last-known-good file {path} was not written for the prefix '{prefix}'. Use one file for "
-                    + "each prefix.");
+
+            // The files of 0.2.0 and earlier do not record the client's prefix.
+            if (contents?.Prefix == prefix && (contents.ClientPrefix ?? clientPrefix) == clientPrefix)
+            {
+                return contents.Settings;
+            }
+
+            var client = clientPrefix.IsEmpty ? "without a key prefix" : $"with the key prefix '{clientPrefix}'";
+            throw new InvalidDataException(
+                $"The last-known-good file {path} was not written for the prefix '{prefix}' and a client {client}. "
+                + "Use one file for each source and key prefix.");
         }
         catch (Exception error) when (error is FileNotFoundException or DirectoryNotFoundException)
         {
@@ -37,10 +48,13 @@ internal sealed partial class LastKnownGoodFile(string path, string prefix)
         }
     }
 
-    /// <summary>Saves the settings. An empty result, as from a wiped store, never replaces settings.</summary>
+    /// <summary>Saves the settings. An empty result, as from a wiped store, does not replace settings.</summary>
+    /// <param name="settings">The settings.</param>
+    /// <param name="revision">The revision at which they were read.</param>
+    /// <param name="wereDeleted">Whether an empty result is known to come from deletes, and so is saved too.</param>
     /// <returns>Whether the file was replaced.</returns>
     /// <exception cref="IOException">The file could not be replaced, and is unchanged.</exception>
-    public bool TryWrite(Dictionary<string, string?> settings, long revision)
+    public bool TryWrite(Dictionary<string, string?> settings, long revision, bool wereDeleted)
     {
         // The name is unique, because several instances of an application may share the file.
         var temporary = $"{path}.{Guid.NewGuid():N}.tmp";
@@ -57,7 +71,7 @@ internal sealed partial class LastKnownGoodFile(string path, string prefix)
 
         try
         {
-            if (settings.Count == 0 && HasSettings())
+            if (settings.Count == 0 && !wereDeleted && HasSettings())
             {
                 return false;
             }
@@ -65,7 +79,7 @@ internal sealed partial class LastKnownGoodFile(string path, string prefix)
             Directory.CreateDirectory(Path.GetDirectoryName(temporary)!);
             using (var stream = new FileStream(temporary, options))
             {
-                var contents = new Contents(prefix, revision, settings);
+                var contents = new Contents(prefix, revision, settings, clientPrefix);
                 stream.Write(JsonSerializer.SerializeToUtf8Bytes(contents, Json.Default.Contents));
             }
 
@@ -101,7 +115,8 @@ internal sealed partial class LastKnownGoodFile(string path, string prefix)
         return JsonSerializer.Deserialize(stream, Json.Default.Contents);
     }
 
-    private sealed record Contents(string Prefix, long Revision, Dictionary<string, string?> Settings);
+    private sealed record Contents(
+        string Prefix, long Revision, Dictionary<string, string?> Settings, Bytes? ClientPrefix = default);
 
     [JsonSourceGenerationOptions(
         JsonSerializerDefaults.Web, WriteIndented = true, RespectNullableAnnotations = true,

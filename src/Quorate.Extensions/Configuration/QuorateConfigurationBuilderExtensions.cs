@@ -47,10 +47,54 @@ public static class QuorateConfigurationBuilderExtensions
     public static IConfigurationBuilder AddQuorate(
         this IConfigurationBuilder builder, string prefix, Action<QuorateConfigurationSource> configure)
     {
-        ArgumentNullException.ThrowIfNull(builder);
         ArgumentNullException.ThrowIfNull(prefix);
+        return builder.AddQuorate([prefix], configure);
+    }
+
+    /// <summary>
+    /// Adds the keys under several prefixes, of which later ones override earlier ones. They are read at one revision,
+    /// from the cluster that an earlier source specifies.
+    /// </summary>
+    public static IConfigurationBuilder AddQuorate(this IConfigurationBuilder builder, IEnumerable<string> prefixes) =>
+        builder.AddQuorate(prefixes, static _ => { });
+
+    /// <summary>
+    /// Adds the keys under several prefixes, of which later ones override earlier ones. They are read at one revision,
+    /// from the cluster at a connection string, or at the connection string with that name.
+    /// </summary>
+    public static IConfigurationBuilder AddQuorate(
+        this IConfigurationBuilder builder, IEnumerable<string> prefixes, string connectionString) =>
+        builder.AddQuorate(prefixes, connectionString, static _ => { });
+
+    /// <summary>Adds the keys under several prefixes, read from the given cluster with additional options.</summary>
+    public static IConfigurationBuilder AddQuorate(
+        this IConfigurationBuilder builder, IEnumerable<string> prefixes, string connectionString,
+        Action<QuorateConfigurationSource> configure)
+    {
+        ArgumentNullException.ThrowIfNull(connectionString);
+        return builder.AddQuorate(prefixes, (source => source.ConnectionString = connectionString) + configure);
+    }
+
+    /// <summary>
+    /// Adds the keys under several prefixes, read with an existing client. The configuration does not dispose it.
+    /// </summary>
+    public static IConfigurationBuilder AddQuorate(
+        this IConfigurationBuilder builder, IEnumerable<string> prefixes, IQuorateClient client)
+    {
+        ArgumentNullException.ThrowIfNull(client);
+        return builder.AddQuorate(prefixes, source => source.Client = client);
+    }
+
+    /// <summary>
+    /// Adds the keys under several prefixes, with options that specify the cluster and how failures are handled.
+    /// </summary>
+    public static IConfigurationBuilder AddQuorate(
+        this IConfigurationBuilder builder, IEnumerable<string> prefixes, Action<QuorateConfigurationSource> configure)
+    {
+        ArgumentNullException.ThrowIfNull(builder);
+        ArgumentNullException.ThrowIfNull(prefixes);
         ArgumentNullException.ThrowIfNull(configure);
-        var source = new QuorateConfigurationSource { Prefix = prefix };
+        var source = new QuorateConfigurationSource { Prefixes = [.. prefixes] };
         configure(source);
         return builder.Add(source);
     }

@@ -1,4 +1,6 @@
 using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
 using Quorate.Client;
 
 namespace Quorate.Extensions.Configuration;
@@ -15,10 +17,10 @@ internal sealed class QuorateConfigurationProvider : ConfigurationProvider, ICon
     private readonly QuorateConfigurationSource _source;
     private readonly IQuorateClient _client;
     private readonly string _prefix;
-    private readonly string? _documentKey;
+    private readonly Layer[] _layers;
     private readonly LastKnownGoodFile? _file;
     private readonly FailureReporter _failures;
-    private readonly HostObserver? _hosts;
+    private readonly HostObserver _hosts;
 
     // Guards the settings, the last-known-good file and the fields below. Change listeners run outside this lock,
     // because they may reload the configuration.
@@ -26,27 +28,38 @@ internal sealed class QuorateConfigurationProvider : ConfigurationProvider, ICon
     private CancellationTokenSource _following = new();
     private bool _isLoaded;
     private bool _isSaved;
-    private bool _usesDocument;
+    private WatchPeriod? _lastWithSettings;
     private string? _keptFile;
     private bool _isDisposed;
 
     public QuorateConfigurationProvider(QuorateConfigurationSource source, IQuorateClient client)
     {
         (_source, _client) = (source, client);
-        _prefix = source.Prefix is "" or [.., '/' or ':'] ? source.Prefix : $"{source.Prefix}/";
-        var parsesDocuments = source.Parser != ConfigurationValueParsers.Text;
-        _documentKey = parsesDocuments && _prefix != source.Prefix ? source.Prefix : null;
-        _file = source.LastKnownGoodFile is { } path ? new LastKnownGoodFile(Path.GetFullPath(path), _prefix) : null;
+        var options = LeaseClient.OptionsOf(client.Lease);
+        _layers = [.. source.Prefixes.Select(prefix => new Layer(prefix, source.Parser))];
+        _prefix = string.Join(", ", _layers.Select(static layer => layer.Prefix));
+        if (source.LastKnownGoodFile is { } path)
+        {
+            _file = new LastKnownGoodFile(Path.GetFullPath(path), _prefix, options.Prefix);
+        }
+
         _failures = new FailureReporter(_prefix, source.OnLoadException, LeaseClient.SupervisorOf(client.Lease));
-        _failures.UseLogging(source.LoggerFactory ?? LeaseClient.OptionsOf(client.Lease).LoggerFactory);
-        _hosts = source.LoggerFactory is null ? new HostObserver(this, _failures.UseLogging) : null;
+        _failures.UseLogging(source.LoggerFactory ?? options.LoggerFactory);
+
+        // A client with a logger has logged its prefix itself.
+        if (source.Client is null && options is { LoggerFactory: null, PrefixOrigin: { } origin })
+        {
+            _failures.LogOnce(logger => logger.PrefixUsed(options.Prefix.ToString(), origin));
+        }
+
+        _hosts = new HostObserver(this, OnHostBuilt);
     }
 
     public IQuorateClient Client => _client;
 
     public string? Failure => _failures.Description;
 
-    /// <summary>Reads the prefix, at startup and for <see cref="IConfigurationRoot.Reload"/>.</summary>
+    /// <summary>Reads the keys, at startup and for <see cref="IConfigurationRoot.Reload"/>.</summary>
     public override void Load()
     {
         CancellationToken stopped;
@@ -98,7 +111,7 @@ internal sealed class QuorateConfigurationProvider : ConfigurationProvider, ICon
             _ = _following.CancelAsync();
         }
 
-        _hosts?.Dispose();
+        _hosts.Dispose();
         if (_source.Client is null)
         {
             ((IDisposable)_client).Dispose();
@@ -107,10 +120,24 @@ internal sealed class QuorateConfigurationProvider : ConfigurationProvider, ICon
 
     public override string ToString() => $"{nameof(QuorateConfigurationProvider)} for '{_prefix}'";
 
+    private void OnHostBuilt(IServiceProvider services)
+    {
+        if (_source.LoggerFactory is null)
+        {
+            _failures.UseLogging(services.GetService<ILoggerFactory>());
+        }
+
+        if (_source.Client is null && _client is QuorateClient { Prefix.IsEmpty: true }
+            && PrefixSetting.FindIn(services.GetService<IConfiguration>()) is { } setting)
+        {
+            _failures.LogOnce(logger => setting.WarnUnused(logger, $"the client of the configuration '{_prefix}'"));
+        }
+    }
+
     private async Task<SettingsView> OpenAsync(CancellationToken cancellationToken)
     {
         var view = await SettingsView.OpenAsync(
-            _client, _prefix, _documentKey, error => _failures.Update(LoadStep.Read, error), cancellationToken)
+            _client, _layers, error => _failures.Update(LoadStep.Read, error), cancellationToken)
             .ConfigureAwait(false);
         _failures.Update(LoadStep.Read, null);
         return view;
@@ -223,7 +250,12 @@ internal sealed class QuorateConfigurationProvider : ConfigurationProvider, ICon
     // Returns whether any setting has changed.
     private bool Apply(StoredSettings snapshot, CancellationToken stopped)
     {
-        var data = ToData(ParseAll([.. snapshot.Keys]));
+        List<KeyWarning> warnings = [];
+        var data = ToData(
+            _layers.Zip(snapshot.Layers).SelectMany(layer => layer.First.Parse(layer.Second, warnings)));
+
+        // Only the watches can tell whether deletes have caused an empty result. They report a change shortly.
+        var isUnexplained = data.Count == 0 && snapshot.IsAheadOfWatches && _isLoaded;
         Exception? saveError = null;
         bool isChanged;
         EmptyResult? empty;
@@ -236,24 +268,20 @@ internal sealed class QuorateConfigurationProvider : ConfigurationProvider, ICon
 
             isChanged = data.Count != Data.Count
                 || data.Any(pair => !Data.TryGetValue(pair.Key, out var old) || old != pair.Value);
-            try
+            if (isUnexplained)
             {
-                if (_file is not null && (isChanged || !_isSaved))
-                {
-                    var isWritten = _file.TryWrite(data, snapshot.Revision);
-                    _keptFile = isWritten ? null : _file.FullPath;
-                }
+                _isSaved = false;
             }
-            catch (Exception error) when (error is IOException or UnauthorizedAccessException)
+            else
             {
-                saveError = error;
+                saveError = Save(data, snapshot, isChanged);
             }
 
-            _isSaved = saveError is null;
             Data = isChanged ? data : Data;
-            empty = data.Count == 0 ? new EmptyResult(_source.Optional, _keptFile) : null;
+            empty = data.Count == 0 && !isUnexplained ? new EmptyResult(_source.Optional, _keptFile) : null;
         }
 
+        _failures.RecordWarnings(warnings);
         _failures.RecordEmpty(empty);
         if (saveError is not null && !_isLoaded)
         {
@@ -269,48 +297,34 @@ internal sealed class QuorateConfigurationProvider : ConfigurationProvider, ICon
         return isChanged;
     }
 
-    // An application that keeps its settings under the prefix may use the document's key for something else. So until
-    // that key has yielded settings, a value that cannot be parsed is only logged.
-    private IEnumerable<KeyValuePair<string, string?>> ParseAll(KeyValue[] stored)
+    // Returns the error if the last-known-good file could not be written.
+    private Exception? Save(Dictionary<string, string?> data, StoredSettings snapshot, bool isChanged)
     {
-        if (stored is not [var first, .. var others] || first.Key.ToString() != _documentKey)
+        var wereDeleted = !snapshot.IsAheadOfWatches && snapshot.Period == _lastWithSettings;
+        if (data.Count > 0)
         {
-            return stored.SelectMany(Parse);
+            _lastWithSettings = snapshot.Period;
         }
 
-        KeyValuePair<string, string?>[] document = [];
         try
         {
-            document = Parse(first);
-            _usesDocument |= document.Length > 0;
-            _failures.RecordSkippedDocument(cause: null);
-        }
-        catch (FormatException error) when (!_usesDocument && others.Length > 0)
-        {
-            _failures.RecordSkippedDocument(error.Message);
-        }
+            if (_file is not null && (isChanged || !_isSaved))
+            {
+                var isWritten = _file.TryWrite(data, snapshot.Revision, wereDeleted);
+                _keptFile = isWritten ? null : _file.FullPath;
+            }
 
-        return document.Concat(others.SelectMany(Parse));
-    }
-
-    private KeyValuePair<string, string?>[] Parse(KeyValue stored)
-    {
-        try
-        {
-            var key = stored.Key.ToString();
-
-            // A value that is not a document would become a setting without a name.
-            return key == _documentKey
-                ? [.. _source.Parser("", stored.Value).Where(static setting => setting.Key.Length > 0)]
-                : [.. _source.Parser(key[_prefix.Length..].Replace('/', ':'), stored.Value)];
+            _isSaved = true;
+            return null;
         }
-        catch (Exception error)
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException)
         {
-            throw new FormatException($"The value of '{stored.Key}' cannot be parsed: {error.Message}", error);
+            _isSaved = false;
+            return error;
         }
     }
 
-    // Configuration keys ignore case. Of two that collide, the later one wins.
+    // Configuration keys ignore case. A later setting overrides an earlier one.
     private static Dictionary<string, string?> ToData(IEnumerable<KeyValuePair<string, string?>> settings)
     {
         var data = new Dictionary<string, string?>(StringComparer.OrdinalIgnoreCase);

@@ -17,7 +17,14 @@ public sealed class QuorateConfigurationSource : IConfigurationSource
     /// If a slash is appended, any <see cref="Parser"/> but the default also reads a document from the key with exactly
     /// this name. The keys under the prefix override that document.
     /// </remarks>
-    public string Prefix { get; set; } = "";
+    /// <value>The first of the <see cref="Prefixes"/>. Setting it replaces all of them.</value>
+    public string Prefix { get => Prefixes is [var first, ..] ? first : ""; set => Prefixes = [value]; }
+
+    /// <summary>
+    /// Gets or sets several prefixes, each like <see cref="Prefix"/>. The settings of a later one override those of an
+    /// earlier one. All are read at the same revision, and share the <see cref="LastKnownGoodFile"/>.
+    /// </summary>
+    public IReadOnlyList<string> Prefixes { get; set; } = [""];
 
     /// <summary>Gets or sets the cluster, such as <c>host1:2379,host2:2379;User=app;Password=secret</c>.</summary>
     /// <remarks>A single word is the name of a connection string if an earlier source has it, or else a host.</remarks>
@@ -78,6 +85,11 @@ public sealed class QuorateConfigurationSource : IConfigurationSource
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(ReloadDelay, TimeSpan.Zero);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(ReloadDelay, TimeSpan.FromDays(1));
+        if (Prefixes is null or [] || Prefixes.Any(static prefix => prefix is null))
+        {
+            throw new InvalidOperationException("Specify at least one prefix, and no null among them.");
+        }
+
         var client = (Client, ClientOptions, ConnectionString) switch
         {
             ({ } existing, null, null) => existing,

@@ -4,14 +4,21 @@ using Quorate.Client;
 
 namespace Quorate.Extensions.Configuration;
 
-/// <summary>The stored keys of a configuration source at one revision, in key order.</summary>
-internal sealed record StoredSettings(IEnumerable<KeyValue> Keys, long Revision);
+/// <summary>The stored keys of a configuration source at one revision.</summary>
+/// <param name="Layers">The keys of each layer, in key order.</param>
+/// <param name="Revision">The revision.</param>
+/// <param name="Period">The period in which the keys were read.</param>
+/// <param name="IsAheadOfWatches">Whether the keys have changes that the watches had not delivered yet.</param>
+internal sealed record StoredSettings(KeyValue[][] Layers, long Revision, WatchPeriod Period, bool IsAheadOfWatches);
 
-/// <summary>Follows the keys under a prefix, and optionally the key of a document beside that prefix.</summary>
+/// <summary>Identifies a period in which a view has watched every change.</summary>
+internal sealed record WatchPeriod(SettingsView View, long Gaps);
+
+/// <summary>Follows the keys of several layers: those under each prefix, and each document beside one.</summary>
 /// <remarks>
 /// One range over both <c>app</c> and <c>app/</c> would include <c>app-billing/</c>, which the user may not be allowed
-/// to read. So each has its own view. Two views can be at different revisions, so they then only report changes, and a
-/// transaction reads both.
+/// to read. So each has its own view. Several views can be at different revisions, so they then only report changes,
+/// and a transaction reads all keys.
 /// </remarks>
 internal sealed class SettingsView : IDisposable
 {
@@ -26,71 +33,84 @@ internal sealed class SettingsView : IDisposable
     private readonly Channel<bool> _changes = Channel.CreateBounded<bool>(
         new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropWrite });
 
-    // The prefix, and then the document.
+    private readonly int _layerCount;
+
+    // The current failure of each view. The transaction has the default range.
+    private readonly Dictionary<KeyRange, QuorateException> _failures = [];
+    private readonly Lock _gate = new();
+
+    // The prefixes, and then the documents.
     private volatile Part[] _parts = [];
 
-    private SettingsView(IQuorateClient client, Action<QuorateException?> onStatus) =>
-        (_client, _onStatus) = (client, onStatus);
+    private SettingsView(IQuorateClient client, int layerCount, Action<QuorateException?> onStatus) =>
+        (_client, _layerCount, _onStatus) = (client, layerCount, onStatus);
 
     /// <summary>Loads the keys, and starts to watch them.</summary>
     /// <param name="client">The client.</param>
-    /// <param name="prefix">The prefix.</param>
-    /// <param name="documentKey">The key of the document, or null. It is skipped if the user may not read it.</param>
-    /// <param name="onStatus">Receives each later failure, and null after each successful read.</param>
+    /// <param name="layers">The layers. A document is skipped if the user may not read it.</param>
+    /// <param name="onStatus">Receives each later failure, and null when a read succeeds and none remains.</param>
     /// <param name="cancellationToken">Cancels the first read.</param>
     public static async Task<SettingsView> OpenAsync(
-        IQuorateClient client, string prefix, string? documentKey, Action<QuorateException?> onStatus,
-        CancellationToken cancellationToken)
+        IQuorateClient client, Layer[] layers, Action<QuorateException?> onStatus, CancellationToken cancellationToken)
     {
-        var settings = new SettingsView(client, onStatus);
-        await settings.AddAsync(KeyRange.Prefix(prefix), cancellationToken).ConfigureAwait(false);
+        var settings = new SettingsView(client, layers.Length, onStatus);
         try
         {
-            if (documentKey is not null)
+            foreach (var (index, layer) in layers.Index())
             {
-                await settings.AddAsync(documentKey, cancellationToken).ConfigureAwait(false);
+                await settings.AddAsync(index, KeyRange.Prefix(layer.Prefix), cancellationToken).ConfigureAwait(false);
             }
-        }
-        catch (QuorateException error) when (error.Reason == QuorateErrorReason.PermissionDenied)
-        {
-            // A role on "app/" does not cover the key "app". Its application uses only the keys under the prefix.
+
+            foreach (var (index, layer) in layers.Index().Where(static one => one.Item.DocumentKey is not null))
+            {
+                // A role on "app/" does not cover the key "app". Its application uses only the keys under the prefix.
+                await IsDeniedAsync(settings.AddAsync(index, layer.DocumentKey!, cancellationToken))
+                    .ConfigureAwait(false);
+            }
+
+            return settings;
         }
         catch
         {
             settings.Dispose();
             throw;
         }
-
-        return settings;
     }
 
     /// <summary>Returns the current keys.</summary>
     public async Task<StoredSettings> ReadAsync(CancellationToken cancellationToken)
     {
-        if (_parts is [{ View.Current: var snapshot }])
+        var parts = _parts;
+        PrefixSnapshot[] watched = [.. parts.Select(static part => part.View.Current)];
+        var period = new WatchPeriod(this, watched.Sum(static snapshot => snapshot.Gaps));
+        if (watched is [var only])
         {
-            return new StoredSettings(snapshot.Values, snapshot.Revision);
+            return new StoredSettings([[.. only.Values]], only.Revision, period, IsAheadOfWatches: false);
         }
 
-        var reads = new Txn { Then = [.. _parts.Select(static part => new Op.Get(part.Keys))] };
+        var reads = new Txn { Then = [.. parts.Select(static part => new Op.Get(part.Keys))] };
         TxnAnswer response;
         try
         {
             response = await _client.Kv.TxnAsync(reads, cancellationToken).ConfigureAwait(false);
         }
-        catch (QuorateException error) when (
-            error.Reason == QuorateErrorReason.PermissionDenied && _parts[1].View.Current.Count == 0)
+        catch (QuorateException error) when (error.Reason == QuorateErrorReason.PermissionDenied)
         {
-            // An application that has no document does not need the permission for its key, as at startup.
-            _parts[1].View.Dispose();
-            _parts = _parts[..1];
-            _onStatus(null);
+            await RemoveDeniedDocumentsAsync(cancellationToken).ConfigureAwait(false);
+            if (_parts == parts)
+            {
+                throw;
+            }
+
             return await ReadAsync(cancellationToken).ConfigureAwait(false);
         }
 
-        _onStatus(null);
-        var keys = response.Answers.Cast<GetAnswer>().SelectMany(static read => read.KeyValues);
-        return new StoredSettings(keys.OrderBy(static stored => stored.Key), response.Header.Revision);
+        Report(keys: default, error: null);
+        var found = response.Answers.Cast<GetAnswer>().Select(static read => read.KeyValues).ToArray();
+        var layers = parts.Zip(found).GroupBy(static pair => pair.First.Layer, static pair => pair.Second)
+            .Select(static layer => layer.SelectMany(static keys => keys).OrderBy(static one => one.Key).ToArray());
+        var isAhead = watched.Zip(found).Any(static pair => !pair.First.Values.SequenceEqual(pair.Second));
+        return new StoredSettings([.. layers], response.Header.Revision, period, isAhead);
     }
 
     /// <summary>
@@ -111,11 +131,60 @@ internal sealed class SettingsView : IDisposable
 
     public void Dispose() => Array.ForEach(_parts, static part => part.View.Dispose());
 
-    private async Task AddAsync(KeyRange keys, CancellationToken cancellationToken)
+    private static async Task<bool> IsDeniedAsync(Task read)
     {
-        var view = await PrefixView.OpenAsync(_client, keys, ResyncInterval, _onStatus, cancellationToken)
-            .ConfigureAwait(false);
-        _parts = [.. _parts, new Part(keys, view)];
+        try
+        {
+            await read.ConfigureAwait(false);
+            return false;
+        }
+        catch (QuorateException error) when (error.Reason == QuorateErrorReason.PermissionDenied)
+        {
+            return true;
+        }
+    }
+
+    // An application that has no document does not need the permission for its key, as at startup.
+    private async Task RemoveDeniedDocumentsAsync(CancellationToken cancellationToken)
+    {
+        foreach (var document in _parts.Skip(_layerCount).Where(static part => part.View.Current.Count == 0))
+        {
+            var read = _client.Kv.GetAsync(document.Keys, options: null, cancellationToken);
+            if (await IsDeniedAsync(read).ConfigureAwait(false))
+            {
+                await document.View.DisposeAsync().ConfigureAwait(false);
+                _parts = [.. _parts.Where(part => part != document)];
+                Report(document.Keys, error: null);
+                Report(keys: default, error: null);
+            }
+        }
+    }
+
+    // A successful read of one range must not hide the failure of another.
+    private void Report(KeyRange keys, QuorateException? error)
+    {
+        lock (_gate)
+        {
+            if (error is not null)
+            {
+                _failures[keys] = error;
+                _onStatus(error);
+                return;
+            }
+
+            _failures.Remove(keys);
+            if (_failures.Count == 0)
+            {
+                _onStatus(null);
+            }
+        }
+    }
+
+    private async Task AddAsync(int layer, KeyRange keys, CancellationToken cancellationToken)
+    {
+        var view = await PrefixView.OpenAsync(
+            _client, keys, ResyncInterval, error => Report(keys, error), cancellationToken).ConfigureAwait(false);
+        _parts = [.. _parts, new Part(layer, keys, view)];
         _ = LeaseClient.SupervisorOf(_client.Lease).ObserveAsync("configuration watch", ForwardChangesAsync(view));
     }
 
@@ -142,12 +211,12 @@ internal sealed class SettingsView : IDisposable
             }
             catch (QuorateException error)
             {
-                _onStatus(error);
+                Report(keys: default, error);
             }
 
             await Task.Delay(RetryDelay, cancellationToken).ConfigureAwait(false);
         }
     }
 
-    private sealed record Part(KeyRange Keys, PrefixView View);
+    private sealed record Part(int Layer, KeyRange Keys, PrefixView View);
 }

@@ -196,10 +196,16 @@ public sealed class ConfigurationProviderTests(OneNode node) : IClassFixture<One
     {
         var log = new TestLog();
         await PutAsync(_kv, "wiped/A=1");
-        Add("wiped/", _up, source => (source.LastKnownGoodFile, source.LoggerFactory) = (FilePath, log));
+        using var link = new FaultyLink(node.Cluster.ConnectionString);
+        Add("wiped/", $"{link.Endpoint};LeaderTimeout=0s", source =>
+            (source.LastKnownGoodFile, source.LoggerFactory) = (FilePath, log));
         var saved = File.ReadAllText(FilePath);
 
+        // The provider finds the keys gone without having watched a delete, as after a wipe.
+        link.Reconnect($"{Ports.TakeAddress()}");
+        await Wait.UntilAsync(() => !_errors.IsEmpty);
         await _kv.DeleteAsync("wiped/A");
+        link.Reconnect(node.Cluster.ConnectionString);
         await Wait.UntilAsync(() => _configuration["A"] is null);
         using (var restarted = new ConfigurationManager())
         {
