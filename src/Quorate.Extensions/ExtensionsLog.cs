@@ -61,4 +61,37 @@ internal static partial class ExtensionsLog
     [LoggerMessage(136, LogLevel.Warning,
         "The key '{UsedKey}' hides '{HiddenKey}', because both define the same setting. Remove it from one of them.")]
     public static partial void KeysCollide(this ILogger logger, string usedKey, string hiddenKey);
+
+    [LoggerMessage(140, LogLevel.Information, "The job '{Job}' is next due at {Occurrence:u}.")]
+    public static partial void JobScheduled(this ILogger logger, string job, DateTimeOffset occurrence);
+
+    [LoggerMessage(141, LogLevel.Information, "Starting the job '{Job}' for {Occurrence:u}, attempt {Attempt}.")]
+    public static partial void JobStarting(this ILogger logger, string job, DateTimeOffset occurrence, int attempt);
+
+    [LoggerMessage(142, LogLevel.Information, "The job '{Job}' for {Occurrence:u} succeeded in {Seconds:0.###} s.")]
+    public static partial void JobSucceeded(this ILogger logger, string job, DateTimeOffset occurrence, double seconds);
+
+    [LoggerMessage(143, LogLevel.Error, "The job '{Job}' for {Occurrence:u} failed, and is not retried.")]
+    public static partial void JobFailed(this ILogger logger, Exception error, string job, DateTimeOffset occurrence);
+
+    [LoggerMessage(144, LogLevel.Warning,
+        "The job '{Job}' for {Occurrence:u} was interrupted: {Instance} stopped or lost the leadership.")]
+    public static partial void JobInterrupted(
+        this ILogger logger, string job, DateTimeOffset occurrence, string instance);
+
+    [LoggerMessage(145, LogLevel.Warning,
+        "The job '{Job}' missed its occurrences from {First:u}. It runs once, for {Occurrence:u}.")]
+    public static partial void JobMissed(
+        this ILogger logger, string job, DateTimeOffset first, DateTimeOffset occurrence);
+
+    [LoggerMessage(146, LogLevel.Warning,
+        "Skipped the job '{Job}' for {Occurrence:u}, because it could not start within its MaxDelay.")]
+    public static partial void JobSkipped(this ILogger logger, string job, DateTimeOffset occurrence);
+
+    [LoggerMessage(147, LogLevel.Warning, "The job '{Job}' is waiting. {Cause}")]
+    public static partial void JobBlocked(this ILogger logger, string job, string cause);
+
+    [LoggerMessage(148, LogLevel.Warning,
+        "Failed to record the outcome of the job '{Job}' for {Occurrence:u}, so it counts as interrupted: {Cause}")]
+    public static partial void JobOutcomeLost(this ILogger logger, string job, DateTimeOffset occurrence, string cause);
 }

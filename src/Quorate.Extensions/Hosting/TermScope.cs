@@ -9,8 +9,8 @@ internal sealed class TermScope
     public LeaderContext Context
     {
         get => field ?? throw new InvalidOperationException(
-            "The leadership can be injected only into a service registered with AddLeaderElectedHostedService, and "
-            + "into its scoped dependencies.");
+            "The leadership can be injected only into a service registered with AddLeaderElectedHostedService or "
+            + "AddQuorateScheduledJob, and into its scoped dependencies.");
         set;
     }
 }
