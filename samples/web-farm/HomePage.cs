@@ -3,7 +3,7 @@ using Quorate.Client;
 
 namespace WebFarm;
 
-/// <summary>Shows the shared configuration, the user, the session and the state of the job.</summary>
+/// <summary>Shows the shared configuration, the user, the session and the state of the jobs.</summary>
 internal static class HomePage
 {
     public static async Task<IResult> RenderAsync(HttpContext http, IConfiguration configuration, IQuorateClient client)
@@ -13,6 +13,7 @@ internal static class HomePage
         http.Session.SetInt32("visits", visits);
         await http.Session.CommitAsync(http.RequestAborted);
         var job = await client.Kv.GetAsync(CountingJob.Key, cancellationToken: http.RequestAborted);
+        var report = await client.Kv.GetAsync(ReportJob.Key, cancellationToken: http.RequestAborted);
 
         var page = $"""
             <!doctype html>
@@ -21,6 +22,7 @@ internal static class HomePage
             <h1>{Encode(configuration["Greeting"])}, {Encode(http.User.Identity?.Name ?? "guest")}</h1>
             <p>Visit {visits} of your session, served by {Encode(configuration["Quorate:Name"])}.</p>
             <p>Job: {Encode(job.First?.Value.ToString() ?? "not started")}.</p>
+            <p>Last report: {Encode(report.First?.Value.ToString() ?? "none yet")}.</p>
             <form method="post" action="/signin">
               <label>Name <input name="name" required></label> <button>Sign in</button>
             </form>

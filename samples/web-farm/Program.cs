@@ -19,12 +19,20 @@ builder.Services.AddAuthentication(CookieAuthenticationDefaults.AuthenticationSc
 builder.Services.AddLeaderElectedHostedService<CountingJob>(
     "counting", options => builder.Configuration.Bind("Job", options));
 
+// One instance saves a report at each time of the schedule.
+builder.Services.AddQuorateScheduledJob<ReportJob>(
+    "report", builder.Configuration["Report:Cron"]!, options => builder.Configuration.Bind("Job", options));
+
 await using var app = builder.Build();
 
 // The node must be running before configuration can be read from it. With Optional, an instance that has no quorum yet
 // starts with the values in appsettings.json and loads the shared ones later.
 var client = await app.StartQuorateServerAsync();
-builder.Configuration.AddQuorate("config/", source => (source.Client, source.Optional) = (client, true));
+
+// The settings of the environment, such as config-Production/Greeting, override those for all environments.
+builder.Configuration.AddQuorate(
+    ["config/", $"config-{app.Environment.EnvironmentName}/"],
+    source => (source.Client, source.Optional) = (client, true));
 
 app.UseSession();
 app.MapHealthChecks("/health");

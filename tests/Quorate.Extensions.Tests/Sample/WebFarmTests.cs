@@ -77,6 +77,23 @@ public sealed class WebFarmTests : IDisposable
         Assert.Equal(["blog", "shop"], stored.KeyValues.Select(static one => $"{one.Key}".Split('/')[0]).Distinct());
     }
 
+    [Fact]
+    public async Task Environment_overrides_the_shared_settings_and_the_scheduled_job_saves_reports()
+    {
+        var web = new WebFarmInstance(
+            "web", $"web=http://{Ports.TakeAddress()}", _data, "environment=Staging", "Report:Cron=* * * * * *");
+        _instances.Add(web);
+        await using var client = new QuorateClient($"{web.ClientUrl};Timeout=2m;LeaderTimeout=2m");
+
+        await client.Kv.PutAsync("config-Staging/Greeting", "Howdy");
+        await client.Kv.PutAsync("config/Greeting", "Welcome");
+        await WaitForPageAsync(web, "<h1>Howdy, guest</h1>");
+        await client.Kv.DeleteAsync("config-Staging/Greeting");
+
+        await WaitForPageAsync(web, "<h1>Welcome, guest</h1>");
+        await WaitForPageAsync(web, " UTC, counted by web.</p>");
+    }
+
     public void Dispose()
     {
         _instances.ForEach(static instance => instance.Dispose());
