@@ -147,6 +147,13 @@ internal sealed class ClientSocket : DefaultConnectionContext
     /// </summary>
     public async Task CloseAsync()
     {
+        if (IsReset())
+        {
+            // Writing would only throw, which takes a tenth as long as a TLS handshake.
+            Socket.Dispose();
+            return;
+        }
+
         var roundTrip = MeasureRoundTrip();
         using var atLast = new CancellationTokenSource(LingerMax(roundTrip));
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(atLast.Token);
@@ -206,6 +213,18 @@ internal sealed class ClientSocket : DefaultConnectionContext
         Socket.Dispose();
         Tls?.Dispose();
         return base.DisposeAsync();
+    }
+
+    private bool IsReset()
+    {
+        try
+        {
+            return !Socket.Connected || Socket.Poll(0, SelectMode.SelectError);
+        }
+        catch (Exception fault) when (IsGone(fault))
+        {
+            return true;
+        }
     }
 
     // A distant client needs a round trip to react to the end of a response.

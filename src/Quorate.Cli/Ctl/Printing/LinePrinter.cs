@@ -10,6 +10,9 @@ namespace Quorate.Cli.Ctl.Printing;
 /// <param name="isHex">Whether keys and values are written in hexadecimal: <c>\x61\x62</c>.</param>
 internal class LinePrinter(Stream output, KeyParts parts = KeyParts.All, bool isHex = false) : ResponsePrinter
 {
+    // Small enough to keep the buffer off the large object heap.
+    private const int WriteBytes = 32 << 10;
+
     /// <summary>Whether the output is a terminal, where control characters are escaped except with --raw.</summary>
     public bool IsTerminal { get; init; }
 
@@ -21,7 +24,7 @@ internal class LinePrinter(Stream output, KeyParts parts = KeyParts.All, bool is
     /// <inheritdoc/>
     public override void PrintKeys(IReadOnlyList<KeyValue> keys)
     {
-        // Collect the lines for a single write, because the stream is unbuffered.
+        // Collect the lines into few writes, because the stream is unbuffered.
         using var lines = new MemoryStream();
         foreach (var key in keys)
         {
@@ -39,6 +42,12 @@ internal class LinePrinter(Stream output, KeyParts parts = KeyParts.All, bool is
             if (parts is KeyParts.All or KeyParts.Values)
             {
                 lines.WriteByte((byte)'\n');
+            }
+
+            if (lines.Length >= WriteBytes)
+            {
+                lines.WriteTo(output);
+                lines.SetLength(0);
             }
         }
 
