@@ -25,7 +25,7 @@ if (settings.Subject == Subject.Distance && !Distance.IsIsolated)
 }
 
 if (settings.LoadExecutable is null
-    && settings.Subject is not (Subject.Distance or Subject.EqualRates or Subject.Folders))
+    && settings.Subject is not (Subject.Distance or Subject.EqualRates or Subject.Folders or Subject.Operations))
 {
     // A Native AOT load generator needs no warm-up and leaves more CPU for the nodes.
     await Checkout.RunAsync(
@@ -38,6 +38,7 @@ var (page, title, nodes) = settings.Subject switch
     Subject.LargeStore => ("beside-etcd-large", $"Beside etcd, with {settings.Keys:N0} keys", "Three nodes of each"),
     Subject.Growth => ("growth", "As the store grows", "The node"),
     Subject.Folders => ("beside-etcd-folders", "Beside etcd, listing folders", "One node of each"),
+    Subject.Operations => ("beside-etcd-operations", "Beside etcd, other operations", "One node of each"),
     Subject.TlsCost => ("tls", "Beside plaintext", "Three nodes of each"),
     Subject.Distance => ("beside-etcd-distance", "Beside etcd, across regions", "Three nodes of each"),
     Subject.Footprint => ("beside-etcd-footprint", "Beside etcd, on a small cluster", "Three nodes of each"),
@@ -77,6 +78,7 @@ var isClean = await (settings.Subject switch
     Subject.LargeStore => new LargeStore(settings, report).MeasureAsync(),
     Subject.Growth => new Growth(settings, report).MeasureAsync(),
     Subject.Folders => new Folders(settings, report).MeasureAsync(),
+    Subject.Operations => new Operations(settings, report).MeasureAsync(),
     Subject.TlsCost => new TlsCost(settings, report).MeasureAsync(),
     Subject.Distance => new Distance(settings, report).MeasureAsync(),
     Subject.Footprint => new Footprint(settings, report).MeasureAsync(),

@@ -37,10 +37,11 @@ internal sealed record Settings(
           --distance             latency and catch-up with members 100 ms apart instead; needs unshare, ip and TUN
           --growth               a lone node of Quorate with 10000 keys, ten times as many, and so on
           --folders              ls and a pattern that matches nothing, with 10000 keys and with --keys, instead
+          --operations           large ranges, watches, leases, commands, scrapes and TLS handshakes instead
           --keys N               keys: 100000; with --large or --folders 1000000; with --growth up to 10000000 (5 GiB)
           --value-cache SIZE     --value-cache-bytes for the forms, but not for the build given by --before
           --seconds N            of one turn: 2; with --equal-rates 60
-          --rounds N             turns of each for a row: 3; with --tls, --equal-rates or --before 5
+          --rounds N             turns of each for a row: 3; with --tls, --equal-rates, --operations or --before 5
           --no-syscalls          skip each row's extra turn, in which perf counts system calls
           --load PATH            a prebuilt load generator, such as {LoadFolder}/Quorate.Load from an earlier run
           --port-base N          the first port; by default, free ports are chosen
@@ -79,6 +80,7 @@ internal sealed record Settings(
         var (subject, keys) = arguments.Switch("--large") ? (Subject.LargeStore, 1_000_000)
             : arguments.Switch("--growth") ? (Subject.Growth, 10_000_000)
             : arguments.Switch("--folders") ? (Subject.Folders, 1_000_000)
+            : arguments.Switch("--operations") ? (Subject.Operations, 0)
             : arguments.Switch("--tls") ? (Subject.TlsCost, 100_000)
             : arguments.Switch("--distance") ? (Subject.Distance, 0)
             : arguments.Switch("--footprint") ? (Subject.Footprint, 100_000)
@@ -89,7 +91,7 @@ internal sealed record Settings(
         Contender[] baseline = isAlone ? []
             : isPaired ? [Prebuilt(before) with { Name = "before" }]
             : [new Contender("etcd", Build.OfEtcd(etcd), IsNative: true) { IsEtcd = true }];
-        var isNoisy = isPaired || subject is Subject.TlsCost or Subject.EqualRates;
+        var isNoisy = isPaired || subject is Subject.TlsCost or Subject.EqualRates or Subject.Operations;
         var load = arguments.Text("--load", "");
         var cache = arguments.Text("--value-cache", "");
         string[] flags = cache.Length > 0 ? ["--value-cache-bytes", cache] : [];
@@ -158,6 +160,7 @@ internal enum Subject
     LargeStore,
     Growth,
     Folders,
+    Operations,
     TlsCost,
     Distance,
     Footprint,
