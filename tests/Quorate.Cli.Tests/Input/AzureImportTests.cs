@@ -43,7 +43,7 @@ public sealed class AzureImportTests(RealNode node) : InputFixture(node)
     }
 
     [Theory]
-    [InlineData("Host=prod|", "left out 1 item without a label", "--label=prod")]
+    [InlineData("Host=prod|", "only other labels: no label (1); to use", "--label=prod")]
     [InlineData("Host=prod|Port=25|", "", "--label", "", "--label=prod")]
     [InlineData("Host=dev|Port=25|", "", @"--label=\0", "--label=prod", "--label=dev")]
     [InlineData("", "several labels: no label (2), \"dev\" (1), \"prod\" (1)")]
@@ -57,6 +57,14 @@ public sealed class AzureImportTests(RealNode node) : InputFixture(node)
 
         Assert.Contains(error, run.Error);
         Assert.Equal(expected + Unchanged, await StoreAsync());
+    }
+
+    [Fact]
+    public async Task Key_with_a_mistyped_label_is_reported()
+    {
+        var text = KvSet(Item("A", "1", label: "prod"), Item("A", "2", label: "dev"), Item("B", "1", label: "Prod "));
+
+        Assert.EndsWith("only other labels: \"Prod \" (1)\n", (await ImportAsync(text, "--label=prod")).Error);
     }
 
     [Fact]
@@ -98,14 +106,15 @@ public sealed class AzureImportTests(RealNode node) : InputFixture(node)
     }
 
     [Theory]
+    [InlineData("", "it has no key/value pairs", "--label=prod")]
     [InlineData("""{"items":[{"key":"a","value":"1"}]}""", "use --format azure")]
     [InlineData("""{"items":[{"key":"a","value":"1","tags":{}}],"@nextLink":"/kv?after=a"}""", "is truncated")]
     [InlineData("""{"items":[{"key":"a","value":"1","tags":{}},{"key":"b","val""", "not valid JSON")]
     [InlineData("""{"items":[{"key":"a:b","value":"1","tags":{}},{"key":"a/b","value":"2"}]}""", "a different value")]
     [InlineData("""{"items":[{"key":".appconfig.featureflag/A","value":"on","tags":{}}]}""", "not a JSON object")]
-    public async Task Doubtful_file_prunes_nothing(string text, string error)
+    public async Task Doubtful_file_prunes_nothing(string text, string error, params string[] options)
     {
-        var run = await ImportAsync(text, "--prune", "--all");
+        var run = await ImportAsync(text, ["--prune", "--all", .. options]);
 
         Assert.Contains(error, run.Error);
         Assert.Equal(Unchanged, await StoreAsync());

@@ -35,6 +35,11 @@ internal sealed class SyntaxFlags
     public DumpOptions Apply(ParseResult parsed, DumpOptions options)
     {
         options = options with { Labels = [.. (parsed.GetValue(Label) ?? []).Select(ReadLabel)] };
+        if (options is { Labels: [_, ..], Format: null })
+        {
+            options = options with { Format = DumpFormat.Azure };
+        }
+
         if (parsed.GetResult(Document) is { Implicit: false })
         {
             options = parsed.GetValue(Document) is > 0 and var number

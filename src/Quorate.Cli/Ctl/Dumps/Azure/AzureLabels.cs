@@ -1,5 +1,3 @@
-using Quorate.Cli.Text;
-
 namespace Quorate.Cli.Ctl.Dumps.Azure;
 
 /// <summary>Chooses among the labels of an export, which usually stand for environments.</summary>
@@ -11,37 +9,41 @@ internal static class AzureLabels
     /// <exception cref="InvalidDataException">A label must be chosen, or a chosen one is not in the file.</exception>
     public static List<string> Choose(List<AzureItem> items, IReadOnlyList<string> wanted, DumpNotes notes)
     {
-        var found = items.CountBy(static item => item.Label).OrderBy(static one => one.Key, StringComparer.Ordinal)
-            .ToList();
-        var labels = found.ConvertAll(static one => one.Key);
-        var listed = string.Join(", ", found.Take(ListedMax).Select(Describe))
-            + (found.Count > ListedMax ? ", ..." : "");
-        if (wanted.Count == 0)
+        var labels = items.Select(static item => item.Label).Distinct().ToList();
+        if (wanted.Count == 0 || items.Count == 0)
         {
-            return found.Count <= 1 ? labels : throw new InvalidDataException(
-                $"it has several labels: {listed}; choose one with --label NAME, or repeat that to let a later label "
-                + "override an earlier one; '' means no label");
+            return labels.Count <= 1 ? labels : throw new InvalidDataException(
+                $"it has several labels: {Describe(items)}; choose one with --label NAME, or repeat that to let a "
+                + "later label override an earlier one; '' means no label");
         }
 
         if (wanted.FirstOrDefault(label => !labels.Contains(label)) is { } unknown)
         {
-            throw new InvalidDataException($"no item has the label {ExportNotes.Quote(unknown)}; it has {listed}");
+            throw new InvalidDataException(
+                $"no item has the label {ExportNotes.Quote(unknown)}; it has {Describe(items)}");
         }
 
-        // Applications usually read the settings without a label as defaults.
+        // The application may need these: they could be its defaults, or have a mistyped label.
         var keys = items.Where(item => wanted.Contains(item.Label)).Select(static item => item.Key).ToHashSet();
-        var defaults = items.FindAll(item => item.Label is "" && !keys.Contains(item.Key));
-        if (defaults.Count > 0)
+        var missing = items.FindAll(item => !keys.Contains(item.Key));
+        if (missing.Count > 0)
         {
+            var hasDefaults = missing.Exists(static item => item.Label is "");
             notes.Warn(
-                defaults[0].Line,
-                $"left out {Plural.Of(defaults.Count, "item")} without a label; to use them as defaults, put "
-                + "--label '' first");
+                missing[0].Line,
+                $"left out keys that have only other labels: {Describe(missing)}"
+                + (hasDefaults ? "; to use those without a label as defaults, put --label '' first" : ""));
         }
 
         return [.. wanted];
     }
 
-    private static string Describe(KeyValuePair<string, int> label) =>
-        $"{(label.Key is "" ? "no label" : ExportNotes.Quote(label.Key))} ({label.Value})";
+    // Lists the labels of some items, each with its number of items.
+    private static string Describe(List<AzureItem> items)
+    {
+        var labels = items.CountBy(static item => item.Label).OrderBy(static one => one.Key, StringComparer.Ordinal)
+            .Select(static one => $"{(one.Key is "" ? "no label" : ExportNotes.Quote(one.Key))} ({one.Value})")
+            .ToList();
+        return string.Join(", ", labels.Take(ListedMax)) + (labels.Count > ListedMax ? ", ..." : "");
+    }
 }
