@@ -139,6 +139,7 @@ public sealed class AzureImportTests(RealNode node) : InputFixture(node)
                 "enabled":true,"variants":[{"name":"Big","configuration_value":{"Px":9}}],
                 "allocation":{"default_when_enabled":"Big"}
                 """));
+        await ShellAsync("put FeatureManagement/On false");
 
         var run = await ImportAsync(text, "--strip-prefix=Shop:");
         var settings = (await StoreAsync()).Split('|').Select(pair => pair.Split('=', 2))

@@ -12,7 +12,9 @@ internal sealed class RestartingCommand(
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(2);
 
     private readonly ChangeBursts _bursts = new(quietTime, call.Context.Time);
-    private string? _lastWarning;
+
+    // The causes that have been reported since the last successful read. During an outage, every retry fails.
+    private readonly HashSet<string> _warned = [];
 
     /// <summary>Returns the exit code, once the command has exited by itself or because of a signal.</summary>
     public async Task<int> RunAsync(Variables variables, CancellationToken interrupted)
@@ -23,8 +25,9 @@ internal sealed class RestartingCommand(
         {
             foreach (var prefix in environment.Prefixes)
             {
+                // A view that fails may miss a change, so the keys are read again, which also reports the failure.
                 var view = await call.AskAsync(
-                    client => client.OpenViewAsync(prefix, error => Warn(error.Message), interrupted), interrupted);
+                    client => client.OpenViewAsync(prefix, _ => _bursts.Add(revision: 0), interrupted), interrupted);
                 views.Add(view);
                 following.Add(FollowAsync(view));
             }
@@ -94,7 +97,7 @@ internal sealed class RestartingCommand(
             try
             {
                 var variables = await environment.ReadAsync(cancellationToken);
-                Volatile.Write(ref _lastWarning, null);
+                _warned.Clear();
                 if (!variables.SequenceEqual(current))
                 {
                     return variables;
@@ -102,24 +105,23 @@ internal sealed class RestartingCommand(
             }
             catch (CommandException error)
             {
-                Warn(error.Message);
+                WarnOnce(cause: error.Message, error.Message);
             }
             catch (QuorateException error)
             {
                 cancellationToken.ThrowIfCancellationRequested();
-                Warn(error.Message);
+                WarnOnce(cause: $"{error.Reason}", error.Message);
                 await Task.Delay(RetryDelay, call.Context.Time, cancellationToken);
                 _bursts.Add(revision);
             }
         }
     }
 
-    // During an outage, every retry fails in the same way.
-    private void Warn(string cause)
+    private void WarnOnce(string cause, string message)
     {
-        if (Interlocked.Exchange(ref _lastWarning, cause) != cause)
+        if (_warned.Add(cause))
         {
-            call.Context.WarnNow($"the command keeps its environment: {cause}");
+            call.Context.WarnNow($"the command keeps its environment: {message}");
         }
     }
 }

@@ -37,9 +37,10 @@ internal sealed record WatchOrder(KeyRange Keys, WatchOptions Options, IReadOnly
         {
             if (update.Kind == WatchUpdateKind.Reset)
             {
+                var deleted = Settle is null ? ", followed by a delete for each key that is gone" : "";
                 warn(
                     "the watch cannot resume, because the store was compacted or restored; starting over with the "
-                    + $"values at revision {update.Revision}, followed by a delete for each key that is gone");
+                    + $"values at revision {update.Revision}{deleted}");
             }
 
             yield return deletes is null ? update : update with { Events = deletes.EventsOf(update) };
