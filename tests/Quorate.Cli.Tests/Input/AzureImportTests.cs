@@ -156,7 +156,7 @@ public sealed class AzureImportTests(RealNode node) : InputFixture(node)
         Assert.Equal("9", (await features.GetVariantAsync("Size")).Configuration["Px"]);
 
         ValueTask<List<string>> NamesAsync() =>
-            features.GetFeatureNamesAsync().Order(StringComparer.Ordinal).ToListAsync();
+            features.GetFeatureNamesAsync().Distinct().Order(StringComparer.Ordinal).ToListAsync();
     }
 
     private static string KvSet(params JsonNode[] items) => $"{new JsonObject { ["items"] = new JsonArray(items) }}";

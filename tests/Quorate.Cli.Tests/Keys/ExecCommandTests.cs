@@ -106,8 +106,8 @@ public sealed class ExecCommandTests(RealNode node) : IClassFixture<RealNode>, I
         using var exec = LongRun.StartAt(
             cluster.ConnectionString,
             [
-                "exec", "base/", "app/", "--restart", "--settle=10ms", "--dial-timeout=1m", "--", "sh", "-c",
-                "echo $Color >>\"$0\"; test $Color = last && exit 5; exec sleep 600", Log,
+                "exec", "base/", "app/", "--restart", "--settle=10ms", "--timeout=1m", "--dial-timeout=1m", "--",
+                "sh", "-c", "echo $Color >>\"$0\"; test $Color = last && exit 5; exec sleep 600", Log,
             ]);
         await AwaitLogAsync("red\n");
 
@@ -117,7 +117,7 @@ public sealed class ExecCommandTests(RealNode node) : IClassFixture<RealNode>, I
         await kv.PutAsync("app/Color", "green");
         await AwaitLogAsync("red\ngreen\n");
         await cluster.Nodes[0].StopAsync();
-        await exec.AwaitErrorAsync("the command keeps its environment: cannot reach");
+        await exec.AwaitErrorAsync("restarting the command\nwarning: the command keeps its environment");
         await cluster.Nodes[0].StartAsync();
         await kv.PutAsync("app/Color", "last");
         var run = await exec.EndAsync();
