@@ -49,12 +49,12 @@ public sealed class ScheduledJobTests(ThreeNodes nodes) : IClassFixture<ThreeNod
         Action<ScheduledJobOptions> configure = options => options.MaxDelay = optsOut ? TimeSpan.FromMinutes(5) : null;
         await using (await StartAsync("a", configure))
         {
-            await _log.AwaitAsync("is next due at 2027-01-01 01:00:00Z");
+            await WaitForLogAsync("is next due at 2027-01-01 01:00:00Z");
         }
 
         _clock.SetUtcNow(Midnight.AddHours(3.5));
         await using var app = await StartAsync("b", configure);
-        await _log.AwaitAsync("is next due at 2027-01-01 04:00:00Z");
+        await WaitForLogAsync("is next due at 2027-01-01 04:00:00Z");
         await RunAtAsync(hour: 4);
 
         Assert.Equal(optsOut ? [(4, 1)] : [(3, 1), (4, 1)], _runs.Started);
@@ -69,12 +69,12 @@ public sealed class ScheduledJobTests(ThreeNodes nodes) : IClassFixture<ThreeNod
         _runs.Body = static (run, token) => Task.Delay(run is { Occurrence.Hour: 1, Attempt: 1 } ? -1 : 0, token);
         await using var app = await StartAsync("a", options => options.RerunInterrupted = reruns);
         _clock.SetUtcNow(Midnight.AddHours(1));
-        await Wait.UntilAsync(() => !_runs.Started.IsEmpty);
+        await TickUntilAsync(() => Task.FromResult(!_runs.Started.IsEmpty));
 
         var election = await nodes.Client.Kv.GetAsync(KeyRange.Prefix($"scheduled-jobs/{_name}/leader/"));
         await nodes.Client.Lease.RevokeAsync(election.First!.Lease);
 
-        await _log.AwaitAsync("is next due at 2027-01-01 02:00:00Z");
+        await WaitForLogAsync("is next due at 2027-01-01 02:00:00Z");
         Assert.Equal(reruns ? [(1, 1), (1, 2)] : [(1, 1)], _runs.Started);
         Assert.Equal(reruns ? "succeeded" : "interrupted", (string?)(await ReadAsync("outcome"))!["result"]);
     }
@@ -86,14 +86,14 @@ public sealed class ScheduledJobTests(ThreeNodes nodes) : IClassFixture<ThreeNod
         _runs.Body = (_, token) => release.Task.WaitAsync(token);
         await using var app = await StartAsync("a");
         _clock.SetUtcNow(Midnight.AddHours(1));
-        await Wait.UntilAsync(() => !_runs.Started.IsEmpty);
+        await TickUntilAsync(() => Task.FromResult(!_runs.Started.IsEmpty));
 
         _clock.SetUtcNow(Midnight.AddHours(3.5));
         await WaitForProblemAsync(app, "the run for 2027-01-01 01:00:00Z on a has not ended");
         Assert.Single(_runs.Started);
         release.SetResult();
 
-        await _log.AwaitAsync("is next due at 2027-01-01 04:00:00Z");
+        await WaitForLogAsync("is next due at 2027-01-01 04:00:00Z");
         Assert.Equal([(1, 1), (3, 1)], _runs.Started);
     }
 
@@ -128,7 +128,7 @@ public sealed class ScheduledJobTests(ThreeNodes nodes) : IClassFixture<ThreeNod
         _clock.SetUtcNow(Midnight.AddHours(12));
         await using var app = await StartAsync("a", options => options.TimeZone = ScheduleModel.Zone, "0 5 * * *");
 
-        await _log.AwaitAsync("is next due at 2027-01-02 04:00:00Z");
+        await WaitForLogAsync("is next due at 2027-01-02 04:00:00Z");
         Assert.Single(_runs.Started);
     }
 
@@ -142,13 +142,13 @@ public sealed class ScheduledJobTests(ThreeNodes nodes) : IClassFixture<ThreeNod
 
         await using (await StartAsync("fast", clock: new FakeTimeProvider(Midnight.AddYears(1))))
         {
-            await _log.AwaitAsync("is next due at 2028");
+            await WaitForLogAsync("is next due at 2028");
         }
 
         await using (var blocked = await StartAsync("b"))
         {
             await WaitForProblemAsync(blocked, $"delete the key 'scheduled-jobs/{_name}/schedule', and then");
-            await _log.AwaitAsync("a clock is or was wrong");
+            await WaitForLogAsync("a clock is or was wrong");
         }
 
         await nodes.Client.Kv.DeleteAsync($"scheduled-jobs/{_name}/schedule");
@@ -156,7 +156,7 @@ public sealed class ScheduledJobTests(ThreeNodes nodes) : IClassFixture<ThreeNod
         _log.Clear();
 
         await using var app = await StartAsync("c");
-        await _log.AwaitAsync("is next due at 2027-01-01 02:00:00Z");
+        await WaitForLogAsync("is next due at 2027-01-01 02:00:00Z");
         await RunAtAsync(hour: 2);
         Assert.Equal([(1, 1), (0, 1), (2, 1)], _runs.Started);
     }
@@ -169,7 +169,7 @@ public sealed class ScheduledJobTests(ThreeNodes nodes) : IClassFixture<ThreeNod
         await using var app = await StartAsync("a", cron: "* * * * * *");
         _clock.Advance(TimeSpan.FromHours(1));
 
-        await _log.AwaitAsync("/start' has an invalid value");
+        await WaitForLogAsync("/start' has an invalid value");
         await WaitForProblemAsync(app, "/start' has an invalid value");
         Assert.Empty(_runs.Started);
     }
@@ -210,13 +210,19 @@ public sealed class ScheduledJobTests(ThreeNodes nodes) : IClassFixture<ThreeNod
     private async Task RunAtAsync(int hour)
     {
         _clock.SetUtcNow(Midnight.AddHours(hour));
-        await Wait.UntilAsync(async () =>
-        {
-            // A retry after the leader kill waits on this clock too.
-            _clock.Advance(TimeSpan.FromMilliseconds(10));
-            return (DateTimeOffset?)(await ReadAsync("outcome"))?["occurrence"] == Midnight.AddHours(hour);
-        });
+        await TickUntilAsync(async () =>
+            (DateTimeOffset?)(await ReadAsync("outcome"))?["occurrence"] == Midnight.AddHours(hour));
     }
+
+    private Task WaitForLogAsync(string text) =>
+        TickUntilAsync(() => Task.FromResult(_log.Lines.Any(line => line.Contains(text))));
+
+    // The scheduler's retries wait on the fake clock too, so it must not stand still.
+    private Task TickUntilAsync(Func<Task<bool>> holds) => Wait.UntilAsync(() =>
+    {
+        _clock.Advance(TimeSpan.FromMilliseconds(10));
+        return holds();
+    });
 
     private async Task<JsonNode?> ReadAsync(string key) =>
         await nodes.Client.Kv.GetStringAsync($"scheduled-jobs/{_name}/{key}") is { } text ? JsonNode.Parse(text) : null;
