@@ -48,7 +48,11 @@ internal sealed class OperationNode : IAsyncDisposable
         if (certificates is not null && !isMutual)
         {
             // Later flags override those of the cluster.
-            side.Cluster.Flags = [.. side.Cluster.Flags, "--trusted-ca-file=", "--client-cert-auth=false"];
+            side.Cluster.Flags =
+            [
+                .. side.Cluster.Flags, "--trusted-ca-file=", "--client-cert-auth=false", "--peer-trusted-ca-file=",
+                "--peer-client-cert-auth=false",
+            ];
         }
 
         await side.StartAsync();

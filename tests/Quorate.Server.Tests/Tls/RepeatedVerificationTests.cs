@@ -18,14 +18,15 @@ public sealed class RepeatedVerificationTests : IDisposable
     public void Dispose() => _ca.Dispose();
 
     [Theory]
-    [InlineData(3, TlsFailure.Expired)]
-    [InlineData(-3, TlsFailure.NotYetValid)]
-    public void It_is_rejected_outside_its_validity_period(int days, string reason)
+    [InlineData(20, TlsFailure.Expired)]
+    [InlineData(-20, TlsFailure.NotYetValid)]
+    public void It_is_rejected_outside_its_validity_period(int seconds, string reason)
     {
-        var client = Presented(_ca.Issue("client", AsClient, [], until: _clock.Now.AddDays(2)));
+        var (from, until) = (_clock.Now.AddSeconds(-10), _clock.Now.AddSeconds(10));
+        var client = Presented(_ca.Issue("client", AsClient, [], from, until));
         Assert.Null(_verifier.CheckClient(client, AsClient));
 
-        _clock.Now = _clock.Now.AddDays(days);
+        _clock.Now = _clock.Now.AddSeconds(seconds);
 
         Assert.Equal(reason, _verifier.CheckClient(client, AsClient)?.Reason);
     }

@@ -137,15 +137,16 @@ internal sealed class CertificateVerifier
         }
 
         var key = VerifiedChains.KeyOf(certificate, usages);
-        if (verified.Contains(key, now))
+        if (verified.TryGet(key, now, out var failure))
         {
-            return null;
+            return failure;
         }
 
-        var failure = Verify(certificate, authorities, usages, now);
-        if (failure is null)
+        // These failures are routine: every client's certificate is also checked for being a node's.
+        failure = Verify(certificate, authorities, usages, now);
+        if (failure is null or { Reason: TlsFailure.UnknownCa or TlsFailure.KeyUsage })
         {
-            verified.Add(key, certificate, now);
+            verified.Add(key, certificate, now, failure);
         }
 
         return failure;

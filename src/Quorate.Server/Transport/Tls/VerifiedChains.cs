@@ -4,9 +4,9 @@ using System.Security.Cryptography.X509Certificates;
 namespace Quorate.Server;
 
 /// <summary>
-/// Remembers the certificate chains that have passed verification against one set of CAs and CRLs, because clients
-/// reconnect with the same ones. The result can change only with the time, so an entry lasts until the first of its
-/// certificates or of the CAs expires. Each handshake still proves that the other side has the key. Thread-safe.
+/// Remembers the results of verifying certificate chains against one set of CAs and CRLs, because clients reconnect
+/// with the same ones. A result can change only with the time, so it lasts until a certificate of the chain or a CA
+/// expires or becomes valid. Each handshake still proves that the other side has the key. Thread-safe.
 /// </summary>
 /// <param name="authorities">The trusted CAs.</param>
 /// <param name="lists">The CRLs, if any.</param>
@@ -14,8 +14,11 @@ internal sealed class VerifiedChains(X509Certificate2Collection authorities, Rev
 {
     private const int EntriesMax = 4096;
 
+    // Bounds the effect of a failure that had another cause than the certificates.
+    private static readonly TimeSpan LifetimeMax = TimeSpan.FromMinutes(1);
+
     private readonly Lock _gate = new();
-    private readonly Dictionary<string, (DateTimeOffset From, DateTimeOffset Until)> _entries = [];
+    private readonly Dictionary<string, (TlsFailure? Result, DateTimeOffset From, DateTimeOffset Until)> _entries = [];
 
     /// <summary>Identifies the exact bytes of a chain, and the extended key usages that it must allow.</summary>
     public static string KeyOf(PresentedCertificate certificate, string[] usages)
@@ -34,21 +37,23 @@ internal sealed class VerifiedChains(X509Certificate2Collection authorities, Rev
     public bool IsFor(X509Certificate2Collection currentAuthorities, RevocationList[]? currentLists) =>
         ReferenceEquals(authorities, currentAuthorities) && ReferenceEquals(lists, currentLists);
 
-    /// <summary>Whether the chain was verified, and that result holds at this time.</summary>
-    public bool Contains(string key, DateTimeOffset now)
+    /// <summary>Finds a result that holds at this time. It is null if the chain has passed.</summary>
+    public bool TryGet(string key, DateTimeOffset now, out TlsFailure? result)
     {
         lock (_gate)
         {
-            return _entries.TryGetValue(key, out var entry) && entry.From <= now && now < entry.Until;
+            var isKnown = _entries.TryGetValue(key, out var entry) && entry.From <= now && now < entry.Until;
+            result = entry.Result;
+            return isKnown;
         }
     }
 
-    /// <summary>Records that a chain has passed verification at this time.</summary>
-    public void Add(string key, PresentedCertificate certificate, DateTimeOffset now)
+    /// <summary>Records the result of a verification at this time.</summary>
+    public void Add(string key, PresentedCertificate certificate, DateTimeOffset now, TlsFailure? result)
     {
-        // A certificate that has already expired is not part of the valid path.
         var until = authorities.Concat(certificate.Intermediates).Append(certificate.Leaf)
-            .Select(static one => new DateTimeOffset(one.NotAfter)).Where(end => end >= now).Min();
+            .SelectMany(static one => (DateTimeOffset[])[one.NotBefore, one.NotAfter])
+            .Where(change => change >= now).Append(now + LifetimeMax).Min();
         lock (_gate)
         {
             if (_entries.Count >= EntriesMax)
@@ -56,7 +61,7 @@ internal sealed class VerifiedChains(X509Certificate2Collection authorities, Rev
                 _entries.Clear();
             }
 
-            _entries[key] = (now, until);
+            _entries[key] = (result, now, until);
         }
     }
 }

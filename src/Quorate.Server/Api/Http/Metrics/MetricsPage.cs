@@ -62,7 +62,7 @@ internal sealed class MetricsPage
         await output.WriteAsync(Encoding.UTF8.GetBytes(text), cancellationToken);
     }
 
-    private static string[] NamesOf(Label[] labels) => Array.ConvertAll(labels, static label => label.Name);
+    public static string[] NamesOf(Label[] labels) => Array.ConvertAll(labels, static label => label.Name);
 
-    private static string[] ValuesOf(Label[] labels) => Array.ConvertAll(labels, static label => label.Value);
+    public static string[] ValuesOf(Label[] labels) => Array.ConvertAll(labels, static label => label.Value);
 }

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using Grpc.Core;
 using Prometheus;
+using Label = (string Name, string Value);
 
 namespace Quorate.Server.Api.Http.Metrics;
 
@@ -10,29 +11,19 @@ namespace Quorate.Server.Api.Http.Metrics;
 /// </summary>
 internal sealed class RpcCounters
 {
-    private static readonly string[] MethodLabels = ["grpc_method", "grpc_service", "grpc_type"];
-    private static readonly StatusCode[] Codes = Enum.GetValues<StatusCode>();
-
     private readonly CollectorRegistry _registry = Prometheus.Metrics.NewCustomRegistry();
     private readonly ConcurrentDictionary<MethodStats, Series> _series = [];
 
     /// <summary>The labels that identify a method.</summary>
-    public static (string Name, string Value)[] LabelsOf(MethodStats method) => [.. MethodLabels.Zip(ValuesOf(method))];
+    public static Label[] LabelsOf(MethodStats method) =>
+        [("grpc_method", method.Name), ("grpc_service", method.Service), ("grpc_type", NameOf(method.Type))];
 
     /// <summary>Writes the current values in Prometheus's text format.</summary>
     public Task PrintAsync(IEnumerable<MethodStats> methods, Stream output, CancellationToken cancellationToken)
     {
         foreach (var method in methods)
         {
-            var series = _series.GetOrAdd(method, static (method, registry) => Create(method, registry), _registry);
-            for (var at = 0; at < Codes.Length; at++)
-            {
-                series.Handled[at].IncTo(method.EndedWith(Codes[at]));
-            }
-
-            series.Started.IncTo(method.Started);
-            series.Received.IncTo(method.Received.Messages);
-            series.Sent.IncTo(method.Sent.Messages);
+            _series.GetOrAdd(method, Create, _registry).Update();
         }
 
         return _registry.CollectAndExportAsTextAsync(output, cancellationToken);
@@ -40,21 +31,21 @@ internal sealed class RpcCounters
 
     private static Series Create(MethodStats method, CollectorRegistry registry)
     {
-        var factory = Prometheus.Metrics.WithCustomRegistry(registry);
-        var values = ValuesOf(method);
-        var handled = factory.CreateCounter(
-            "grpc_server_handled_total", "Number of RPCs completed, by status code.", ["grpc_code", .. MethodLabels]);
-        return new Series(
-            Array.ConvertAll(Codes, code => handled.WithLabels((string[])[NameOf(code), .. values])),
-            Counter("grpc_server_started_total", "Number of RPCs started."),
-            Counter("grpc_server_msg_received_total", "Number of messages received."),
-            Counter("grpc_server_msg_sent_total", "Number of messages sent."));
+        var series = new Series(Prometheus.Metrics.WithCustomRegistry(registry));
+        var labels = LabelsOf(method);
+        foreach (var code in Enum.GetValues<StatusCode>())
+        {
+            series.Counter(
+                "grpc_server_handled_total", "Number of RPCs completed, by status code.", () => method.EndedWith(code),
+                [("grpc_code", NameOf(code)), .. labels]);
+        }
 
-        ICounter Counter(string name, string help) =>
-            factory.CreateCounter(name, help, MethodLabels).WithLabels(values);
+        series.Counter("grpc_server_started_total", "Number of RPCs started.", () => method.Started, labels);
+        series.Counter(
+            "grpc_server_msg_received_total", "Number of messages received.", () => method.Received.Messages, labels);
+        series.Counter("grpc_server_msg_sent_total", "Number of messages sent.", () => method.Sent.Messages, labels);
+        return series;
     }
-
-    private static string[] ValuesOf(MethodStats method) => [method.Name, method.Service, NameOf(method.Type)];
 
     private static string NameOf(StatusCode code) => code == StatusCode.Cancelled ? "Canceled" : code.ToString();
 
@@ -66,5 +57,15 @@ internal sealed class RpcCounters
         _ => "bidi_stream",
     };
 
-    private sealed record Series(ICounter[] Handled, ICounter Started, ICounter Received, ICounter Sent);
+    // The counters of one method, each with the source of its value.
+    private sealed class Series(MetricFactory factory)
+    {
+        private readonly List<(ICounter Counter, Func<long> Read)> _counters = [];
+
+        public void Counter(string name, string help, Func<long> read, Label[] labels) => _counters.Add((
+            factory.CreateCounter(name, help, MetricsPage.NamesOf(labels)).WithLabels(MetricsPage.ValuesOf(labels)),
+            read));
+
+        public void Update() => _counters.ForEach(static one => one.Counter.IncTo(one.Read()));
+    }
 }
