@@ -87,10 +87,10 @@ internal static class OperationRows
         }
     };
 
-    private static string[] Shuffled(IEnumerable<string> keys)
+    private static string[] Shuffled(IEnumerable<string> keys, long seed = 0)
     {
         var shuffled = keys.ToArray();
-        new Random(shuffled.Length).Shuffle(shuffled);
+        new Random((int)seed).Shuffle(shuffled);
         return shuffled;
     }
 
@@ -111,8 +111,9 @@ internal static class OperationRows
         await OverwriteHalfAsync(node);
     }
 
+    // It is another half each time, so that a compaction cannot just drop what the previous round has written.
     private static Task<long> OverwriteHalfAsync(OperationNode node) =>
-        node.WriteAsync(Shuffled(Keys.Where(static (_, at) => at % 2 == 0)), ObjectBytes);
+        node.WriteAsync(Shuffled(Keys, seed: node.Revision)[..(Objects / 2)], ObjectBytes);
 
     private static async Task RangeAsync(OperationNode node, RangeRequest request, int expected) =>
         Expect(expected, (await node.Kv.RangeAsync(request)).Kvs.Count);

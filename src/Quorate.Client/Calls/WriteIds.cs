@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using System.Security.Cryptography;
 using Grpc.Core;
 using Quorate.Protocol.V1;
 
@@ -87,8 +86,16 @@ internal sealed class WriteIds
     /// </summary>
     internal sealed class Slot
     {
-        public ulong Id { get; } = BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(sizeof(ulong))) | 1;
+        public ulong Id { get; } = NextRandom() | 1;
 
         public ulong Sequence { get; set; } = 1;
+
+        // A GUID has 122 bits from the system's secure generator, and its fixed bits do not overlap in its halves.
+        // RandomNumberGenerator would load OpenSSL, which takes a sixth of a command's time.
+        private static ulong NextRandom()
+        {
+            var bytes = Guid.NewGuid().ToByteArray();
+            return BitConverter.ToUInt64(bytes) ^ BitConverter.ToUInt64(bytes, sizeof(ulong));
+        }
     }
 }

@@ -31,6 +31,10 @@ internal sealed class EncodedRange(long bytesMax, MemoryReservation? memory = nu
     // The response's size is estimated once this much of it has been read.
     private const int SampleBytes = 64 << 10;
 
+    // Sending in pieces visits each key twice more, to measure the response. With smaller values that costs more than
+    // the buffers save.
+    private const int StreamedBytesPerKeyMin = 1024;
+
     // The extra memory reserved per key for the objects and field names of a JSON response. The reservation multiplies
     // this by its Weight, as it does for keys and values, to cover the copies made for JSON.
     private const int JsonBytesPerKey = 48;
@@ -62,8 +66,8 @@ internal sealed class EncodedRange(long bytesMax, MemoryReservation? memory = nu
     public int SentBytes { get; init; }
 
     /// <summary>
-    /// Whether the caller can send the response in pieces instead. If so, a response that looks too large for pooled
-    /// buffers becomes full after its first keys.
+    /// Whether the caller can send the response in pieces instead. If so, a response of large values that would not
+    /// fit in pooled buffers becomes full after its first keys.
     /// </summary>
     public bool CanBeStreamed { get; init; }
 
@@ -73,7 +77,8 @@ internal sealed class EncodedRange(long bytesMax, MemoryReservation? memory = nu
     /// <summary>The size of the range when encoded as a RangeResponse.</summary>
     public int MessageLength => checked((int)(Rest.CalculateSize() + _length + SentBytes));
 
-    private bool LooksTooLarge => _length >= SampleBytes && _length * _expectedKeys > PooledBytesMax * _keys;
+    private bool LooksTooLarge => _length >= SampleBytes && _length >= StreamedBytesPerKeyMin * _keys
+        && _length * _expectedKeys > PooledBytesMax * _keys;
 
     /// <summary>Serializes the range as a RangeResponse and releases its buffers.</summary>
     public static void Serialize(EncodedRange range, SerializationContext context)
