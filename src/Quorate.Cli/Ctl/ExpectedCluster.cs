@@ -32,54 +32,65 @@ internal static class ExpectedCluster
 
         try
         {
-            return await Retry.RunAsync(CheckAllAsync, fault => options.RetryLimit(fault), cancellationToken);
+            return await Retry.RunAsync(
+                () => CheckAllAsync(options, expected, context, cancellationToken),
+                fault => options.RetryLimit(fault), cancellationToken);
         }
         catch (QuorateException fault)
         {
             throw new CommandException(CommandError.Of(fault).Message, fault);
         }
-
-        async Task<ConnectionOptions> CheckAllAsync()
-        {
-            await using var call = new ClientCall(options.WithoutWaiting() with { NeedsLeader = false }, context);
-            var faults = await Task.WhenAll(
-                options.Endpoints.Select(endpoint => CheckOneAsync(call, endpoint, expected, cancellationToken)));
-            return faults.Contains(null)
-                ? options with { Unchecked = [.. options.Endpoints.Where((_, at) => faults[at] is not null)] }
-                : throw faults[0]!;
-        }
     }
 
-    // Returns the error if the endpoint does not report a cluster.
-    private static async Task<Exception?> CheckOneAsync(
-        ClientCall call, string endpoint, UInt128 expected, CancellationToken cancellationToken)
+    private static async Task<ConnectionOptions> CheckAllAsync(
+        ConnectionOptions options, UInt128 expected, CliContext context, CancellationToken cancellationToken)
+    {
+        await using var call = new ClientCall(options.WithoutWaiting() with { NeedsLeader = false }, context);
+        var reports = await Task.WhenAll(
+            options.Endpoints.Select(endpoint => AskAsync(call, endpoint, cancellationToken)));
+        var unconfirmed = Array.FindAll(reports, report => report.ClusterId != (ulong)expected);
+
+        // An endpoint that is down or waits to be added is common. One in another cluster is a mistake.
+        if (Array.Find(unconfirmed, static report => report.ClusterId > 0) is { } foreign)
+        {
+            throw Mismatch(foreign, expected);
+        }
+
+        if (unconfirmed.Length == reports.Length)
+        {
+            throw reports[0].Fault ?? (Exception)Mismatch(reports[0], expected);
+        }
+
+        return options with { Unchecked = [.. unconfirmed.Select(static report => report.Endpoint)] };
+    }
+
+    private static async Task<Report> AskAsync(ClientCall call, string endpoint, CancellationToken cancellationToken)
     {
         try
         {
             var status = await call.AskAsync(
                 client => client.Maintenance.GetStatusAsync(endpoint, cancellationToken), cancellationToken);
-            var found = status.Header.ClusterId;
-            if (found == (ulong)expected)
-            {
-                return null;
-            }
-
-            // A node that waits to be added is often among the endpoints.
-            var mismatch = new CommandException(Describe(endpoint, found, expected));
-            return found == 0 ? mismatch : throw mismatch;
+            return new Report(endpoint, status.Header.ClusterId, Fault: null);
         }
         catch (QuorateException fault)
         {
-            return fault;
+            return new Report(endpoint, ClusterId: null, fault);
         }
     }
 
-    private static string Describe(string endpoint, ulong found, UInt128 expected)
+    private static CommandException Mismatch(Report report, UInt128 expected)
     {
-        var problem = found == 0 ? "is in no cluster yet"
-            : expected == UInt128.Zero ? $"already belongs to a cluster, whose ID ends in {found:x16}"
-            : $"belongs to another cluster, whose ID ends in {found:x16}";
-        var wanted = expected == UInt128.Zero ? "the node that you mean" : $"a member of cluster {expected:x}";
-        return $"{endpoint} {problem}, so nothing was changed; set --endpoints to {wanted}";
+        var expectsNone = expected == UInt128.Zero;
+        var problem = report.ClusterId switch
+        {
+            0 => "is in no cluster yet",
+            var found when expectsNone => $"already belongs to a cluster, whose ID ends in {found:x16}",
+            var found => $"belongs to another cluster, whose ID ends in {found:x16}",
+        };
+        var wanted = expectsNone ? "the node that you mean" : $"a member of cluster {expected:x}";
+        return new($"{report.Endpoint} {problem}, so nothing was changed; set --endpoints to {wanted}");
     }
+
+    // An endpoint's cluster, which is 0 if it is in none, or else why it did not respond.
+    private sealed record Report(string Endpoint, ulong? ClusterId, QuorateException? Fault);
 }

@@ -16,12 +16,16 @@ namespace Quorate.Cli.Serve;
 internal sealed class GarbageLimit(
     Func<long> measureHeap, Func<long> measureSurvivors, Func<double> measureUse, Action collect, TimeProvider time)
 {
-    // Between these shares of the limit, collections leave the process this multiple of their pause to run.
-    private const double ShortShare = 3.0 / 4, UrgentShare = 7.0 / 8;
-    private const int RunFactor = 10;
+    // Above this share of the limit, memory is short. A collection is then followed by a rest of RestFactor times its
+    // pause, so that collections take about a tenth of the time.
+    private const double ShortShare = 3.0 / 4;
+    private const int RestFactor = 10;
 
-    // Half of this is generation 0, which the runtime collects by itself.
-    private const long GrowthBytesMax = 16 << 20;
+    // Above this share, there is no rest.
+    private const double UrgentShare = 7.0 / 8;
+
+    // Less growth is not worth a collection. Half of this is generation 0, which the runtime collects by itself.
+    private const long GrowthBytesMin = 16 << 20;
 
     // A heap with more small objects is left to the runtime, because the pause grows with their number.
     private const long SurvivorBytesMax = 96 << 20;
@@ -34,7 +38,7 @@ internal sealed class GarbageLimit(
 
     private long _smallestBytes = long.MaxValue;
     private long _measuredBytes;
-    private long _cheapAgainAt;
+    private long _restsUntil;
 
     /// <summary>
     /// Checks this process's heap after each tick, on the node loop. A burst of large values can fill the limit before
@@ -59,25 +63,32 @@ internal sealed class GarbageLimit(
     {
         var bytes = measureHeap();
         _smallestBytes = Math.Min(_smallestBytes, bytes);
-        var canHelp = bytes - _smallestBytes >= GrowthBytesMax;
-        if (!canHelp || Math.Abs(bytes - _measuredBytes) < StepBytes)
+        var hasGrown = bytes - _smallestBytes >= GrowthBytesMin;
+        var hasChangedSinceMeasured = Math.Abs(bytes - _measuredBytes) >= StepBytes;
+        if (!hasGrown || !hasChangedSinceMeasured)
         {
             return;
         }
 
         _measuredBytes = bytes;
-        var began = time.GetTimestamp();
-        var isShort = measureUse() > (began >= _cheapAgainAt ? ShortShare : UrgentShare);
-        if (isShort && measureSurvivors() <= SurvivorBytesMax)
+        var isResting = time.GetTimestamp() < _restsUntil;
+        var shareMax = isResting ? UrgentShare : ShortShare;
+        if (measureUse() > shareMax && measureSurvivors() <= SurvivorBytesMax)
         {
-            collect();
-            var ended = time.GetTimestamp();
-            _cheapAgainAt = ended + (RunFactor * (ended - began));
-
-            // What survives no longer counts as growth.
-            _smallestBytes = measureHeap();
-            _measuredBytes = _smallestBytes;
+            Collect();
         }
+    }
+
+    private void Collect()
+    {
+        var began = time.GetTimestamp();
+        collect();
+        var ended = time.GetTimestamp();
+        _restsUntil = ended + (RestFactor * (ended - began));
+
+        // What survives no longer counts as growth.
+        _smallestBytes = measureHeap();
+        _measuredBytes = _smallestBytes;
     }
 
     // Large objects are left out. They are few, and the garbage of large values is among them until a full collection.

@@ -18,9 +18,9 @@ internal sealed class ChangeListing
     // with the lowest keys are kept: enough to fill the page, plus one.
     private readonly PriorityQueue<KeptVersion, KeptVersion> _lowestKeys = new(LastKeyFirst);
     private long _matches;
-    private HistoryToken _position;
+    private ChangeCursor _position;
 
-    private ChangeListing(HistoryQuery query, VersionSelection page, HistoryToken start)
+    private ChangeListing(HistoryQuery query, VersionSelection page, ChangeCursor start)
     {
         _query = query;
         _page = page;
@@ -31,15 +31,15 @@ internal sealed class ChangeListing
     public static VersionSelection Select(ReadView view, HistoryQuery query, long nowMs)
     {
         var request = HistoryToken.Identify($"changes {query.LimitPerRevision}", query.Keys.Key, query.Keys.RangeEnd);
-        var position = query.Cursor.IsEmpty ? StartOf(view, query, nowMs) : HistoryToken.Read(query.Cursor, request);
+        var position = query.Cursor.IsEmpty ? StartOf(view, query, nowMs) : ChangeCursor.Read(query.Cursor, request);
         if (position is not { } start)
         {
             return new() { Fault = new(HistoryError.InvalidCursor) };
         }
 
-        if (start.To > view.Revision.Value)
+        if (start.Revision > view.Revision.Value)
         {
-            return new() { Fault = new(HistoryError.Future, start.To) };
+            return new() { Fault = new(HistoryError.Future, start.Revision) };
         }
 
         var scope = new SpanSet([query.Keys]);
@@ -53,7 +53,7 @@ internal sealed class ChangeListing
         var oldest = floors.Append(1).Max();
         var page = new VersionSelection { From = oldest, FromMs = view.Root.TimeFrom(oldest) };
         var listing = new ChangeListing(query, page, start);
-        var isComplete = listing.Fill(ChangeSource.Visit(view, scope, start.To, query.VisitsMax));
+        var isComplete = listing.Fill(ChangeSource.Visit(view, scope, start.Revision, query.VisitsMax));
         if (!isComplete)
         {
             page.Cursor = listing._position.ToBytes(request);
@@ -64,7 +64,7 @@ internal sealed class ChangeListing
 
     // Converts the query's bounds to an inclusive range of revisions. From a time means the first revision at or after
     // it, and to a time means the last revision at or before it.
-    private static HistoryToken StartOf(ReadView view, HistoryQuery query, long nowMs)
+    private static ChangeCursor StartOf(ReadView view, HistoryQuery query, long nowMs)
     {
         var current = view.Revision.Value;
 
@@ -76,7 +76,7 @@ internal sealed class ChangeListing
         }
 
         var until = query.To.TimeAt(nowMs) is { } last ? view.Root.RevisionAt(last).After - 1 : query.To.Revision;
-        return new HistoryToken(since, Math.Min(until ?? current, current), State: 0);
+        return new ChangeCursor(since, Math.Min(until ?? current, current));
     }
 
     // Adds matching changes to the page. Returns false if the page fills up or the scan limit is reached before the
@@ -84,20 +84,20 @@ internal sealed class ChangeListing
     private bool Fill(IEnumerable<(long Revision, KeptVersion? Change)> source)
     {
         var author = Encoding.UTF8.GetBytes(_query.Author);
-        var since = _position.From;
+        var since = _position.Since;
         var visits = 0;
         foreach (var (revision, visited) in source.TakeWhile(visit => visit.Revision >= since))
         {
-            if (revision != _position.To)
+            if (revision != _position.Revision)
             {
-                // The source runs from newest to oldest, and _position.To is the revision collected so far.
+                // The source runs from newest to oldest, and _position.Revision is the revision collected so far.
                 var fitsOnPage = FinishRevision();
                 if (!fitsOnPage)
                 {
                     return false;
                 }
 
-                _position = new HistoryToken(since, revision, State: 0);
+                _position = new ChangeCursor(since, revision);
 
                 // Stop only between revisions, because a revision must be read completely to list it in key order.
                 if (visits >= _query.VisitsMax)
@@ -147,7 +147,7 @@ internal sealed class ChangeListing
             changes[i] = _lowestKeys.Dequeue();
         }
 
-        var listedEarlier = _position.State;
+        var listedEarlier = _position.Listed;
         var allowed = _query.LimitPerRevision > 0 ? _query.LimitPerRevision - listedEarlier : long.MaxValue;
         for (var i = 0; i < changes.Length && i < allowed; i++)
         {
@@ -157,7 +157,7 @@ internal sealed class ChangeListing
             {
                 // The next page resumes after the last listed key, or at the same key if this call listed none.
                 var key = i == 0 ? _position.Key : HistoryToken.Between(changes[i - 1].Key, changes[i].Key);
-                _position = _position with { State = listedEarlier + i, Key = key };
+                _position = _position with { Listed = listedEarlier + i, Key = key };
                 return false;
             }
         }

@@ -21,7 +21,7 @@ internal static class DiffListing
         var request = HistoryToken.Identify($"diff {first.HasValue}", keys.Key, keys.RangeEnd);
         if (!query.Cursor.IsEmpty)
         {
-            if (HistoryToken.Read(query.Cursor, request) is not { } cursor || !keys.Contains(cursor.Key.Span))
+            if (DiffCursor.Read(query.Cursor, request) is not { } cursor || !keys.Contains(cursor.Key.Span))
             {
                 return new() { Fault = new(HistoryError.InvalidCursor) };
             }
@@ -50,7 +50,7 @@ internal static class DiffListing
         var next = Fill(page, view.History.Keys(keys), query);
         if (next is not null)
         {
-            page.Cursor = new HistoryToken(from, to, State: 0, next).ToBytes(request);
+            page.Cursor = new DiffCursor(from, to, next).ToBytes(request);
         }
 
         return page;

@@ -30,50 +30,49 @@ internal sealed class EditPart
     // Keys that need no write still take time, especially if their values are compared.
     private const int VisitsMax = 200_000, BytesPerVisit = 256;
 
-    private readonly HistoryToken? _cursor;
+    private readonly PartCursor? _cursor;
     private readonly bool _isPreviewed;
     private long _visits;
 
-    private EditPart(HistoryToken? cursor, HistoryToken? preview)
+    private EditPart(PartCursor? cursor, PreviewToken? preview)
     {
         _cursor = cursor;
         _isPreviewed = preview is not null;
-        End = preview?.Key ?? default;
+        End = preview?.PartEnd ?? default;
     }
 
     public bool IsFirst => _cursor is null;
 
     /// <summary>The revision that the first part resolved its point to; null in the first part.</summary>
-    public long? Target => _cursor?.From;
+    public long? Target => _cursor?.Target;
 
     /// <summary>The growth of the earlier parts that have been planned, but not written.</summary>
-    public EditGrowth Unwritten => _cursor is { } cursor && !_isPreviewed ? new(cursor.To, cursor.State) : default;
+    public EditGrowth Unwritten => _cursor is { } cursor && !_isPreviewed ? cursor.Unwritten : default;
 
     /// <summary>The key at which the next part starts; empty in the last part.</summary>
     public ReadOnlyMemory<byte> End { get; private set; }
 
     /// <summary>Finds the part that an edit's cursor selects; null if the cursor belongs to another edit.</summary>
-    public static EditPart? Find(KeyEdit edit, HistoryToken? preview)
+    public static EditPart? Find(KeyEdit edit, PreviewToken? preview)
     {
         if (edit.Cursor is not { IsEmpty: false } bytes)
         {
             return new EditPart(cursor: null, preview);
         }
 
-        var cursor = HistoryToken.Read(bytes, IdentifyWhole(edit));
-        return cursor is { Key.IsEmpty: false } ? new EditPart(cursor, preview) : null;
+        var cursor = PartCursor.Read(bytes, IdentifyWhole(edit));
+        return cursor is { Start.IsEmpty: false } ? new EditPart(cursor, preview) : null;
     }
 
     /// <summary>Returns the cursor of the part after a previewed one; empty if that was the last.</summary>
     public static byte[] CursorAfter(KeyEdit edit, ReadOnlyMemory<byte> preview, EditGrowth unwritten = default) =>
-        HistoryToken.Read(preview, edit.Identify()) is { Key.IsEmpty: false } token
-            ? new HistoryToken(token.From, unwritten.Bytes, unwritten.MemoryBytes, token.Key)
-                .ToBytes(IdentifyWhole(edit))
+        PreviewToken.Read(preview, edit.Identify()) is { PartEnd.IsEmpty: false } token
+            ? new PartCursor(token.Target, unwritten, token.PartEnd).ToBytes(IdentifyWhole(edit))
             : [];
 
     /// <summary>The ranges of an edit's keys that this part may cover.</summary>
     public IEnumerable<KeySpan> Select(SpanSet keys) =>
-        keys.Intersect(new KeySpan(_cursor?.Key ?? KeyRange.FromKey, End.IsEmpty ? KeyRange.FromKey : End));
+        keys.Intersect(new KeySpan(_cursor?.Start ?? KeyRange.FromKey, End.IsEmpty ? KeyRange.FromKey : End));
 
     /// <summary>Ends the part after a key, if the plan is now large enough.</summary>
     public bool TryEndAfter(KeptVersion planned, int writes, long bytes)

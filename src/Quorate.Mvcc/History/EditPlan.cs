@@ -23,7 +23,7 @@ internal sealed class EditPlan
     private readonly HistoryReader _history;
     private readonly KeyEdit _edit;
     private readonly bool _isOneKey;
-    private readonly HistoryToken? _preview;
+    private readonly PreviewToken? _preview;
     private readonly EditPart? _part;
     private readonly List<KeySpan> _reads = [];
     private readonly List<VersionPair> _writes = [];
@@ -32,7 +32,7 @@ internal sealed class EditPlan
     private HistoryFault? _firstFinishedKey;
     private int _keyCount;
 
-    private EditPlan(ReadView view, KeyEdit edit, HistoryToken? preview)
+    private EditPlan(ReadView view, KeyEdit edit, PreviewToken? preview)
     {
         (_view, _history, _edit, _preview) = (view, view.History, edit, preview);
         (_isOneKey, Resolved) = (edit.Reads is [{ RangeEnd.IsEmpty: true }, ..], view.Revision.Value);
@@ -101,13 +101,13 @@ internal sealed class EditPlan
         // `preview` is the token of an earlier dry run. It is valid only for the same edit. A revert keeps the target
         // revision of that dry run, or of an earlier attempt.
         var request = edit.Identify();
-        var plan = new EditPlan(view, edit, HistoryToken.Read(preview, request)) { IsMembership = isMembership };
+        var plan = new EditPlan(view, edit, PreviewToken.Read(preview, request)) { IsMembership = isMembership };
         var fault = edit switch
         {
             _ when !preview.IsEmpty && plan._preview is null => new(HistoryError.InvalidPreview),
             _ when edit.Cursor is not null && plan._part is null => new(HistoryError.InvalidCursor),
             KeyEdit.Revert revert =>
-                plan.Revert(revert, plan._preview?.From ?? plan._part?.Target ?? attempts?.Target, nowMs),
+                plan.Revert(revert, plan._preview?.Target ?? plan._part?.Target ?? attempts?.Target, nowMs),
             KeyEdit.Undo undo => plan.Undo(undo),
             KeyEdit.Delete delete => plan.Delete(delete),
             _ => plan.Copy((KeyEdit.Copy)edit),
@@ -478,7 +478,7 @@ internal sealed class EditPlan
     private void AddToDigest(KeptVersion? version)
     {
         // A put of the same value after the preview does not alter the plan.
-        while (version is { } newer && newer.Revision > _preview?.To)
+        while (version is { } newer && newer.Revision > _preview?.Revision)
         {
             if (!new VersionPair(newer.Before, newer).IsUnchanged(out _))
             {
@@ -499,7 +499,7 @@ internal sealed class EditPlan
         (not null, HistoryError.NoSource) => new(HistoryError.ChangedSincePreview),
         (not null, HistoryError.DestinationExists) =>
             new(HistoryError.ChangedSincePreview, _history.Latest(fault!.Key)!.Value.Revision, fault.Key),
-        ({ } seen, null) when seen.State != (long)_digest.Value =>
+        ({ } seen, null) when seen.Digest != (long)_digest.Value =>
             _changeSincePreview ?? new(HistoryError.ChangedSincePreview),
         _ => fault,
     };
@@ -522,7 +522,7 @@ internal sealed class EditPlan
 
         Changes = VersionSelection.OfEdit(_writes);
         Skipped.Sort(static (one, other) => KeyRange.Order.Compare(one.Key, other.Key));
-        var token = _preview ?? new HistoryToken(Resolved, _view.Revision.Value, digest, _part?.End ?? default);
+        var token = _preview ?? new PreviewToken(Resolved, _view.Revision.Value, digest, _part?.End ?? default);
         Preview = token.ToBytes(request);
         return null;
     }

@@ -3,30 +3,32 @@ using System.Buffers.Binary;
 namespace Quorate.Mvcc;
 
 /// <summary>
-/// The contents of a history page cursor, or of the token returned by previewing a revert, copy or move. A checksum
-/// detects a token that was issued for another request. A client can still forge a token, so its revisions and keys
-/// must be validated like any other input.
+/// The encoding that all history cursors and edit previews share: three numbers and a key. A checksum detects a token
+/// that was issued for another request. A client can still forge a token, so its revisions and keys must be validated
+/// like any other input.
 /// </summary>
-/// <param name="From">
-/// The first revision of a change listing or diff. For a preview, the edit's target revision.
-/// </param>
-/// <param name="To">The last revision of a diff, the next revision of a listing, or the revision of a preview.</param>
-/// <param name="State">For a listing, how many changes at <c>To</c> were returned. For a preview, its digest.</param>
-/// <param name="Key">The key at which to continue. For a preview, the end of its part.</param>
-internal readonly record struct HistoryToken(long From, long To, long State, ReadOnlyMemory<byte> Key = default)
+internal readonly record struct HistoryToken(long First, long Second, long Third, ReadOnlyMemory<byte> Key)
 {
-    private const int NumberBytes = 3 * sizeof(long), HeadBytes = NumberBytes + sizeof(ulong);
+    private const int SecondAt = sizeof(long), ThirdAt = 2 * sizeof(long), ChecksumAt = 3 * sizeof(long);
+    private const int KeyAt = ChecksumAt + sizeof(ulong);
 
     /// <summary>Decodes a token; null if it is malformed or belongs to another request.</summary>
     public static HistoryToken? Read(ReadOnlyMemory<byte> token, ReadOnlySpan<byte> request)
     {
         var bytes = token.Span;
-        return bytes.Length < HeadBytes
-            || BinaryPrimitives.ReadUInt64LittleEndian(bytes[NumberBytes..]) != ChecksumOf(bytes, request)
-                ? null
-                : new HistoryToken(
-                    BinaryPrimitives.ReadInt64LittleEndian(bytes), BinaryPrimitives.ReadInt64LittleEndian(bytes[8..]),
-                    BinaryPrimitives.ReadInt64LittleEndian(bytes[16..]), token[HeadBytes..]);
+        if (bytes.Length < KeyAt)
+        {
+            return null;
+        }
+
+        if (BinaryPrimitives.ReadUInt64LittleEndian(bytes[ChecksumAt..]) != ChecksumOf(bytes, request))
+        {
+            return null;
+        }
+
+        return new HistoryToken(
+            BinaryPrimitives.ReadInt64LittleEndian(bytes), BinaryPrimitives.ReadInt64LittleEndian(bytes[SecondAt..]),
+            BinaryPrimitives.ReadInt64LittleEndian(bytes[ThirdAt..]), token[KeyAt..]);
     }
 
     /// <summary>
@@ -47,12 +49,12 @@ internal readonly record struct HistoryToken(long From, long To, long State, Rea
 
     public byte[] ToBytes(ReadOnlySpan<byte> request)
     {
-        var bytes = new byte[HeadBytes + Key.Length];
-        BinaryPrimitives.WriteInt64LittleEndian(bytes, From);
-        BinaryPrimitives.WriteInt64LittleEndian(bytes.AsSpan(8), To);
-        BinaryPrimitives.WriteInt64LittleEndian(bytes.AsSpan(16), State);
-        BinaryPrimitives.WriteUInt64LittleEndian(bytes.AsSpan(NumberBytes), ChecksumOf(bytes, request));
-        Key.CopyTo(bytes.AsMemory(HeadBytes));
+        var bytes = new byte[KeyAt + Key.Length];
+        BinaryPrimitives.WriteInt64LittleEndian(bytes, First);
+        BinaryPrimitives.WriteInt64LittleEndian(bytes.AsSpan(SecondAt), Second);
+        BinaryPrimitives.WriteInt64LittleEndian(bytes.AsSpan(ThirdAt), Third);
+        BinaryPrimitives.WriteUInt64LittleEndian(bytes.AsSpan(ChecksumAt), ChecksumOf(bytes, request));
+        Key.CopyTo(bytes.AsMemory(KeyAt));
         return bytes;
     }
 
@@ -60,7 +62,7 @@ internal readonly record struct HistoryToken(long From, long To, long State, Rea
     {
         var hash = new StateHash(0);
         hash.Add(request);
-        hash.Add(token[..NumberBytes]);
+        hash.Add(token[..ChecksumAt]);
         return hash.Value;
     }
 }

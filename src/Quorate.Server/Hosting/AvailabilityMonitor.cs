@@ -30,30 +30,55 @@ internal static class AvailabilityMonitor
         void Check()
         {
             using var scope = gate.EnterScope();
-            if (stopping.IsCancellationRequested || Compute(member) is var next && next == listener.Availability)
+            if (stopping.IsCancellationRequested)
             {
                 return;
             }
 
-            listener.SetAvailability(next);
-            if (member.DiskStall == DiskStall.Lasting)
+            var next = Compute(member);
+            if (next != listener.Availability)
             {
-                logger.DiskStalled();
-            }
-            else if (member is { IsCutOff: true, HasLostFiles: false })
-            {
-                logger.LinkStalled();
-            }
-            else if (next == Availability.Excluded && !member.HasLostFiles)
-            {
-                logger.GrpcClosed();
+                listener.SetAvailability(next);
+                LogCause(member, next, logger);
             }
         }
     }
 
-    private static Availability Compute(IHostedMember member) =>
-        member.DiskStall == DiskStall.Lasting || member.IsCutOff || member.HasLeft
-            || (member.Raft.Leader == NodeId.None && member.Status.IsRejected) ? Availability.Excluded
-        : member.CatchUp == CatchUp.Done ? Availability.Serving
-        : Availability.CatchingUp;
+    private static Availability Compute(IHostedMember member)
+    {
+        var isStalled = member.DiskStall == DiskStall.Lasting || member.IsCutOff;
+        if (isStalled || member.HasLeft || IsRejectedByPeers(member))
+        {
+            return Availability.Excluded;
+        }
+
+        return member.CatchUp == CatchUp.Done ? Availability.Serving : Availability.CatchingUp;
+    }
+
+    private static bool IsRejectedByPeers(IHostedMember member) =>
+        member.Raft.Leader == NodeId.None && member.Status.IsRejected;
+
+    private static void LogCause(IHostedMember member, Availability availability, ILogger logger)
+    {
+        if (member.DiskStall == DiskStall.Lasting)
+        {
+            logger.DiskStalled();
+            return;
+        }
+
+        // The member reports lost files itself.
+        if (member.HasLostFiles)
+        {
+            return;
+        }
+
+        if (member.IsCutOff)
+        {
+            logger.LinkStalled();
+        }
+        else if (availability == Availability.Excluded)
+        {
+            logger.GrpcClosed();
+        }
+    }
 }

@@ -7,7 +7,6 @@ using Quorate.Cli.Parsing;
 using Quorate.Cli.Platform;
 using Quorate.Cli.Terminal;
 using Quorate.Cli.Text;
-using Quorate.Mvcc;
 using Quorate.Server;
 using Command = System.CommandLine.Command;
 
@@ -61,27 +60,30 @@ internal static class MergeCommand
                 + "state");
         }
 
-        return point?.Point == default(RestorePoint) ? null : point;
+        var meansNewest = point?.Point == default(RestorePoint);
+        return meansNewest ? null : point;
     }
 
     private static void ValidateOutput(string output, string[] sources)
     {
         var name = Path.GetFileName(output);
-        var isPath = SnapshotInput.IsPath(output);
-        if (isPath && Directory.Exists(output))
+        if (SnapshotInput.IsPath(output) && Directory.Exists(output))
         {
             throw CommandException.Usage($"{output} is a directory; the last argument is the file to write");
         }
 
-        var isSource = sources.Any(source => isPath && SnapshotInput.IsPath(source)
-            ? Path.GetFullPath(source) == Path.GetFullPath(output)
-            : source == output);
-        if (isSource || BackupName.Parse(name) is not null || ChangesName.Parse(name) is not null)
+        var isSource = sources.Any(source => IsSameFile(source, output));
+        var hasScheduledName = BackupName.Parse(name) is not null || ChangesName.Parse(name) is not null;
+        if (isSource || hasScheduledName)
         {
             throw CommandException.Usage(
                 $"OUTPUT would replace a backup that its changes need: instead of {name}, use merged.db");
         }
     }
+
+    private static bool IsSameFile(string one, string other) => SnapshotInput.IsPath(one) && SnapshotInput.IsPath(other)
+        ? Path.GetFullPath(one) == Path.GetFullPath(other)
+        : one == other;
 
     private static void Run(
         CliContext context, MergeRequest request, string[] sources, BackupPoint? point, bool wantsJson)
@@ -89,52 +91,11 @@ internal static class MergeCommand
         using var output = request.Guard(() => new SnapshotOutput(request.Output!, request.Cipher, context));
         using var chosen = ChosenChain.Open(sources, point, request, context);
         var chain = chosen.Chain;
-        Write(context, request, output, chain.State, new Revision(chain.Revision));
+        request.Guard(() => new MergedBackupWriter(chain, context).Write(output));
 
         var writer = output.IsStandardOutput ? context.Error : context.Out;
         writer.WriteLine(wantsJson ? ToJson(request.Output!, chosen) : TerminalText.Escape(Describe(request, chain)));
         chosen.PrintNotes(context);
-    }
-
-    private static void Write(
-        CliContext context, MergeRequest request, SnapshotOutput output, BackupState merged, Revision revision)
-    {
-        // Do not intercept signals when writing to a pipe: there is nothing to clean up, and a write may block.
-        using var stop = output.IsStream ? null : new Interruption(context, CancellationToken.None);
-        var token = stop?.Token ?? CancellationToken.None;
-        var totalBytes = 0L;
-        request.Guard(() =>
-        {
-            output.Write(Copy, () => totalBytes, token);
-            return totalBytes;
-        });
-
-        void Copy(Stream target)
-        {
-            using var counting = ProgressDisplay.Start(context, "merging", "versions");
-            using var writing = new ProgressDisplay(context);
-            var state = merged.ToState(revision);
-            var counted = state.Versions.Select((version, done) =>
-            {
-                token.ThrowIfCancellationRequested();
-                if (totalBytes == 0)
-                {
-                    counting.Report("merging", done, total: null);
-                }
-
-                return version;
-            });
-            state = state with { Versions = counted };
-            using var machine = state.LoadWithoutValues();
-            using var view = machine.OpenView();
-            foreach (var (bytes, remaining) in BackupStream.Of(view, state, merged.AppliedIndex, token))
-            {
-                counting.Dispose();
-                totalBytes = Math.Max(totalBytes, bytes.Length + remaining);
-                target.Write(bytes);
-                writing.Report("writing", totalBytes - remaining, totalBytes);
-            }
-        }
     }
 
     private static string Describe(MergeRequest request, OpenChain chain) =>

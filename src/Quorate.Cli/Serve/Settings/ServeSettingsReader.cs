@@ -1,10 +1,6 @@
 using System.Text;
 using Microsoft.Extensions.Logging;
-using Quorate.Cli.Encryption;
-using Quorate.Cli.Errors;
 using Quorate.Cli.Network;
-using Quorate.Cli.Parsing;
-using Quorate.Cli.S3;
 using Quorate.Node;
 using Quorate.Server;
 
@@ -34,10 +30,9 @@ internal sealed class ServeSettingsReader(
         addresses.ResolveClientUrls(keepsPort);
         ResolveName();
         ResolveJoin();
-        ResolveBackupKey();
-        ResolveBackup();
+        new BackupSettings(raw, environment).Resolve();
         CheckCombinations();
-        _node.DataDirectory = ReadDataDirectory(_node.MemberName, _node.InMemory);
+        _node.DataDirectory = new DataDirectorySetting(raw, draft, environment).Resolve();
         addresses.ResolveCluster(isRestart: !_node.InMemory && DirectoryChecks.HasMember(_node.DataDirectory));
         _node.DiscoveryDomain = _values.DiscoverySrv?.TrimEnd('.');
         _node.RootPassword = PasswordSettings.ReadRoot(raw);
@@ -53,7 +48,7 @@ internal sealed class ServeSettingsReader(
             LogLevel = ReadLogLevel(),
             LogFormat = _values.LogFormat == "json" ? LogFormat.Json : LogFormat.Simple,
             LogsToStdout = _values.LogsToStdout,
-            NotifiesOnQuorum = _values.NotifyReady == "auto" ? null : _values.NotifyReady == "quorum",
+            NotifiesOnQuorum = _values.NotifyReady switch { "auto" => null, var moment => moment == "quorum" },
             Notes = [.. draft.Notes, .. _values.Notes],
         };
     }
@@ -77,38 +72,9 @@ internal sealed class ServeSettingsReader(
 
         // Prefer the name stored in the data directory if the user gave no name. Also prefer it if the given name had
         // surrounding whitespace, because an existing directory may have stored that name untrimmed.
-        _node.NameIsAssumed = raw.Find("name") is not { } given
-            || (given.Written != given.Text && !given.Written.Any(char.IsControl));
-    }
-
-    private string ReadDataDirectory(string name, bool inMemory)
-    {
-        var path = HomePath.Expand(_node.DataPath, environment);
-        var literal = HomePath.Expand(
-            raw.Find("data-dir")?.Written ?? $"{raw.Find("name")?.Written ?? name}.quorate", environment);
-        if (!inMemory && literal != path && Directory.Exists(literal))
-        {
-            draft.Note(
-                $"The data directory '{literal}' has whitespace or quotes in its name. It is used because it exists.");
-            return literal;
-        }
-
-        if (inMemory || raw.Find("data-dir") is not { } given || HomePath.ShellPrefix(path) is not { } prefix)
-        {
-            return path;
-        }
-
-        var said = $"{given.Source} '{path}' starts with '{prefix}', which is not expanded";
-        if (Path.Exists(path))
-        {
-            draft.Note($"{said} because {Path.GetFullPath(path)} exists. To move it, stop the node first.");
-        }
-        else
-        {
-            raw.Require(false, $"{said}: give the full path");
-        }
-
-        return path;
+        var given = raw.Find("name");
+        var wasTrimmed = given is { } value && value.Written != value.Text && !value.Written.Any(char.IsControl);
+        _node.NameIsAssumed = given is null || wasTrimmed;
     }
 
     private void ResolveJoin()
@@ -124,79 +90,10 @@ internal sealed class ServeSettingsReader(
             Credentials = PasswordSettings.ReadJoin(raw),
         };
         _node.BootstrapsBeforeJoin = _values.Bootstrap == "auto";
+        var expectsCluster = _values.ClusterState == "existing" || _node.Join.Targets.Count > 0;
         _node.StartsUnconfigured = _values.Bootstrap is { } bootstrap
             ? bootstrap == "never"
-            : _values.ClusterState == "existing" || _node.Join.Targets.Count > 0 || draft.StartsUnconfigured;
-    }
-
-    private void ResolveBackupKey()
-    {
-        if (_values.BackupKeyFile is not { } path)
-        {
-            return;
-        }
-
-        var source = raw.SourceOf(BackupKeyFile.Flag);
-        if (_node.Backup.Directory is null)
-        {
-            // The variable may be meant for the snapshot commands in the same shell or container.
-            raw.Require(source == BackupKeyFile.Variable, $"{source} needs --backup-dir");
-            return;
-        }
-
-        try
-        {
-            _node.Backup = _node.Backup with { Content = new BackupContent(BackupKeyFile.Load(source, path)) };
-        }
-        catch (CommandException fault)
-        {
-            raw.Require(false, fault.Message);
-        }
-    }
-
-    private void ResolveBackup()
-    {
-        if (BackupUrl.IsUrl(_node.Backup.Directory))
-        {
-            ResolveBackupUrl(_node.Backup.Directory!);
-            return;
-        }
-
-        raw.Require(_values.S3KmsKeyId is null, "--backup-s3-kms-key-id needs --backup-dir s3://BUCKET/PREFIX");
-        if (_node.Backup.Directory is { } path)
-        {
-            var expanded = HomePath.ExpandNew(raw.SourceOf("backup-dir"), path, environment);
-            _node.Backup = _node.Backup with { Directory = expanded };
-            return;
-        }
-
-        string[] scheduleFlags =
-        [
-            "backup-interval", "backup-changes-interval", "backup-keep", "backup-keep-daily", "backup-keep-weekly",
-            "backup-gzip",
-        ];
-        foreach (var flag in scheduleFlags)
-        {
-            raw.Require(raw.Find(flag) is null, $"{raw.SourceOf(flag)} needs --backup-dir");
-        }
-    }
-
-    private void ResolveBackupUrl(string text)
-    {
-        try
-        {
-            var url = S3Url.Parse(text);
-            var settings = new S3Settings(environment, _values.S3Addressing, _values.S3KmsKeyId);
-            var content = _node.Backup.Content;
-            _node.Backup = _node.Backup with
-            {
-                OpenRemote = () => new S3Destination(url, settings) { Content = content },
-            };
-        }
-        catch (CommandException fault)
-        {
-            raw.Require(false, $"{raw.SourceOf("backup-dir")}: {fault.Message}");
-        }
+            : expectsCluster || draft.StartsUnconfigured;
     }
 
     private void CheckCombinations()
