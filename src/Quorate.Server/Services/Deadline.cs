@@ -43,6 +43,9 @@ internal readonly struct Deadline
     /// <summary>Creates a deadline that is <paramref name="total"/> from now.</summary>
     public static Deadline After(TimeProvider time, TimeSpan total) => new(time, total);
 
+    /// <summary>Creates a deadline that allows as much time as this one did, from now.</summary>
+    public Deadline Restart() => new(_time, _total);
+
     /// <summary>
     /// The time limit for a linearizable read that the node makes for itself. At a follower the read takes two round
     /// trips and may wait for an earlier one, and a round trip is shorter than the election timeout.

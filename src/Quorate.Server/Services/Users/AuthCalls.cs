@@ -107,7 +107,8 @@ internal sealed class AuthCalls(
             return UserFailures.NameEmpty;
         }
 
-        return await ChangeAsync(new AuthCommand.AddUser(name, hash, NoPassword: password is null), options);
+        var add = new AuthCommand.AddUser(name, hash, NoPassword: password is null);
+        return await ChangeAsync(add, AfterHashing(options));
     }
 
     /// <summary>Changes a password. As in etcd, an empty one without a hash disables the user's logins.</summary>
@@ -122,6 +123,7 @@ internal sealed class AuthCalls(
             return hashFailure;
         }
 
+        options = AfterHashing(options);
         var read = await ReadAuthTableAsync(Privilege.Root, options);
         if (!read.TryGet(out var table, out var readFailure))
         {
@@ -171,11 +173,15 @@ internal sealed class AuthCalls(
 
         if (jwt is null)
         {
-            return await IssueSimpleAsync(user!, asNode);
+            return await IssueSimpleAsync(user!, AfterHashing(asNode));
         }
 
         return await IssueJwtAsync(jwt, user!);
     }
+
+    // The deadline limits the wait for the cluster. A hash runs at a low priority, and could use all of it.
+    private static CallOptions AfterHashing(CallOptions options) =>
+        options with { Deadline = options.Deadline.Restart() };
 
     private static string[] NamesOf(IEnumerable<INamed> items) => [.. items.Select(static item => item.Name)];
 
