@@ -70,6 +70,9 @@ internal sealed record CliContext
     /// <summary>The clock for delays and displayed times.</summary>
     public TimeProvider Time { get; init; } = TimeProvider.System;
 
+    /// <summary>Whether slow work shows its elapsed time, so that the output depends on the machine's speed.</summary>
+    public bool ShowsElapsedTime { get; init; } = true;
+
     public static CliContext OfThisProcess() => new()
     {
         Out = StandardOutput.OpenText(),

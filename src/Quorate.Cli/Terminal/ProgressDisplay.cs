@@ -45,7 +45,11 @@ internal sealed class ProgressDisplay(CliContext context, string? unit = null) :
     public static ProgressDisplay Start(CliContext context, string title, string? unit = null)
     {
         var display = new ProgressDisplay(context, unit);
-        display._timer = context.Time.CreateTimer(_ => display.ShowElapsed(title), null, SilenceMax, SilenceCheck);
+        if (context.ShowsElapsedTime)
+        {
+            display._timer = context.Time.CreateTimer(_ => display.ShowElapsed(title), null, SilenceMax, SilenceCheck);
+        }
+
         return display;
     }
 

@@ -44,6 +44,7 @@ internal sealed record TestRun(int ExitCode, string Out, string Error)
                 .FirstOrDefault(pair => pair[0] == name)?[1],
             WindowSize = () => (columns, 24),
             Called = called,
+            ShowsElapsedTime = false,
             ReadKey = (keys ?? new TypedKeys("")).Read,
         };
 

@@ -1,3 +1,4 @@
+using System.Globalization;
 using Quorate.Cli.Tests.Fakes;
 using Quorate.Cli.Tests.Processes;
 
@@ -75,16 +76,32 @@ public sealed class LockSignalTests(RealNode node) : IClassFixture<RealNode>, ID
     }
 
     [TheoryNeeding(Needs.Linux, "setsid", "sh", "sleep")]
-    [InlineData("exec setsid sh -c 'echo started; exec sleep 600'")]
-    [InlineData("sh -c 'echo started; exec sleep 600' & wait")]
+    [InlineData("exec setsid sh -c 'echo $$ >\"$0\"; echo started; exec sleep 600' \"$0\"")]
+    [InlineData("sh -c 'echo $$ >\"$0\"; echo started; exec sleep 600' \"$0\" & wait")]
     public async Task Processes_that_Ctrl_C_does_not_reach_are_stopped(string script)
     {
-        using var process = Start("sh", "-c", script);
+        using var process = Start("sh", "-c", script, CleanupFile);
+        var sleeper = int.Parse(await File.ReadAllTextAsync(CleanupFile), CultureInfo.InvariantCulture);
+        await Wait.UntilAsync(() => IsAlive(sleeper));
 
         await PressCtrlCAsync(process);
 
         await process.AwaitExitAsync();
+        Assert.False(IsAlive(sleeper));
         Assert.Equal(0, await node.CountAsync(_name));
+    }
+
+    // An orphan that has exited stays a zombie until it is reaped. A zombie has no command line.
+    private static bool IsAlive(int pid)
+    {
+        try
+        {
+            return File.ReadAllBytes($"/proc/{pid}/cmdline").Length > 0;
+        }
+        catch (IOException)
+        {
+            return false;
+        }
     }
 
     private static Task PressCtrlCAsync(ChildProcess process) => KillAsync("INT", -process.Pid);

@@ -6,12 +6,18 @@ namespace Quorate.Cli.Tests.Platform;
 
 public sealed class PrintedCommandTests
 {
-    [Theory]
+    [TheoryNeeding(Needs.Unix, "bash")]
     [InlineData("my data")]
-    [InlineData("100%")]
+    [InlineData("100% it's $HOME `id`")]
     [InlineData("a\u001bb")]
-    public void Node_and_command_line_quote_alike(string word) =>
-        Assert.Equal(ShellLine.Quoted(word), TypedCommand.Word(word));
+    public async Task Shell_reads_back_the_words_that_node_and_command_line_quote(string word)
+    {
+        using var shell = new ChildProcess(
+            ["bash", "-c", $"printf '%s\\n' {ShellLine.Quoted(word)} {TypedCommand.Word(word)}"]);
+
+        Assert.Equal(0, await shell.AwaitExitAsync());
+        Assert.Equal([word, word], shell.Lines);
+    }
 
     [Fact]
     public void Examples_for_Windows_name_curl_exe_and_need_no_quotes() => Assert.Equal(
