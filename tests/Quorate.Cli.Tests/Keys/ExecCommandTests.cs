@@ -29,11 +29,27 @@ public sealed class ExecCommandTests(RealNode node) : IClassFixture<RealNode>, I
         Assert.Equal($"prod|25|{hostile}||unset||--optional|", await File.ReadAllTextAsync(Log));
     }
 
+    [FactNeeding(Needs.Unix, "sh", "env")]
+    public async Task Everyday_names_are_variables_and_locks_are_not()
+    {
+        await PutAsync(("/env", "production"), ("/git_branch", "main"));
+        await using var held = await node.Client.Lock.AcquireAsync($"{_prefix}/leader");
+
+        var run = await node.RunAsync("exec", _prefix, "--", "sh", "-c", "env >\"$0\"", Log);
+
+        var variables = await File.ReadAllLinesAsync(Log);
+        Assert.Equal(new TestRun(0, "", ""), run);
+        Assert.Contains("env=production", variables);
+        Assert.Contains("git_branch=main", variables);
+        Assert.DoesNotContain(variables, line => line.StartsWith("leader__", StringComparison.Ordinal));
+    }
+
     [Theory]
     [InlineData("would set PATH,", "PATH")]
     [InlineData("would set LD_PRELOAD,", "LD_PRELOAD")]
     [InlineData("would set DYLD_INSERT_LIBRARIES,", "DYLD_INSERT_LIBRARIES")]
     [InlineData("would set dotnet_startup_hooks,", "dotnet_startup_hooks")]
+    [InlineData("would set https_proxy,", "https_proxy")]
     [InlineData("would set QUORATE_ENDPOINTS,", "QUORATE_ENDPOINTS")]
     [InlineData("/A=B\" cannot be a variable", "A=B")]
     [InlineData("/BASH_FUNC_ls%%\" cannot be a variable", "BASH_FUNC_ls%%")]
@@ -113,16 +129,16 @@ public sealed class ExecCommandTests(RealNode node) : IClassFixture<RealNode>, I
 
         await kv.PutAsync("base/Color", "still hidden");
         await kv.PutAsync("app/Color", "binary\0");
-        await exec.AwaitErrorAsync("the command keeps its environment: the value of \"app/Color\"");
+        await exec.AwaitErrorAsync("not restarting the command: the value of \"app/Color\"");
         await kv.PutAsync("app/Color", "green");
         await AwaitLogAsync("red\ngreen\n");
         await cluster.Nodes[0].StopAsync();
-        await exec.AwaitErrorAsync("restarting the command\nwarning: the command keeps its environment");
+        await exec.AwaitErrorAsync("Color changed; restarting the command\nwarning: not restarting the command");
         await cluster.Nodes[0].StartAsync();
         await kv.PutAsync("app/Color", "last");
         var run = await exec.EndAsync();
 
-        Assert.Equal((5, 2), (run.ExitCode, run.Error.AsSpan().Count("restarting the command")));
+        Assert.Equal((5, 2), (run.ExitCode, run.Error.AsSpan().Count("; restarting the command")));
         Assert.Equal("red\ngreen\nlast\n", await File.ReadAllTextAsync(Log));
     }
 

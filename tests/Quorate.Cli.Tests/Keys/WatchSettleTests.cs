@@ -27,6 +27,29 @@ public sealed class WatchSettleTests(RealNode node) : IClassFixture<RealNode>
         Assert.Equal($"{start}\n{start + 1}\n{start + 2}\n", await File.ReadAllTextAsync(runs));
     }
 
+    [FactNeeding(Needs.Unix, "sh")]
+    public async Task Failed_command_runs_again_after_an_outage_and_gets_the_endpoints()
+    {
+        using var folder = new TempFolder();
+        var runs = Path.Combine(folder, "runs");
+        await using var cluster = await Testing.TestCluster.StartAsync();
+        using var watch = LongRun.StartAt(
+            cluster.ConnectionString,
+            [
+                "watch", "app/", "--prefix", "--initial", "--settle=10ms", "--timeout=1m", "--dial-timeout=1m", "--",
+                "sh", "-c", "echo $QUORATE_ENDPOINTS >>\"$0\"; exit $(wc -l <\"$0\")", runs,
+            ]);
+        await watch.AwaitErrorAsync("'sh' exited with code 1 at revision 1;");
+
+        await cluster.Nodes[0].StopAsync();
+        await watch.AwaitErrorAsync("the watch has no connection");
+        await cluster.Nodes[0].StartAsync();
+
+        await watch.AwaitErrorAsync("'sh' exited with code 2 at revision 1;");
+        await watch.StopAsync();
+        Assert.All(await File.ReadAllLinesAsync(runs), line => Assert.Equal(cluster.ConnectionString, line));
+    }
+
     [TheoryNeeding(Needs.Unix, "sh")]
     [InlineData(256, false)]
     [InlineData(256, true)]

@@ -18,7 +18,7 @@ internal sealed class ExportCommand
     private readonly Argument<string> _file = new("FILE")
     {
         Description = "The file to write, or \"-\" for standard output. A directory gets one file for each key; "
-            + "end a new one with a slash.",
+            + "end a new one with a slash. Only you can read new files.",
         DefaultValueFactory = _ => "-",
     };
 

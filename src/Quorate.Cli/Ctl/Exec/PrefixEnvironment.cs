@@ -2,6 +2,7 @@ using System.Text;
 using Quorate.Cli.Ctl.Dumps;
 using Quorate.Cli.Ctl.History;
 using Quorate.Cli.Ctl.Keys;
+using Quorate.Cli.Ctl.Locks;
 using Quorate.Cli.Errors;
 using Quorate.Client;
 
@@ -62,6 +63,9 @@ internal sealed class PrefixEnvironment(ClientCall call, IReadOnlyList<Bytes> pr
         return variables;
     }
 
+    // A program that takes a lock under its own prefix would otherwise restart itself forever.
+    private static bool IsSetting(KeyValue key) => !SettingNames.IsFolder(key) && LockKeys.NameOf(key) is null;
+
     private static long SizeOf(string name, KeyValue key) => VariableOverheadBytes + name.Length + key.Value.Length;
 
     private static void CheckSize(long bytes)
@@ -84,14 +88,14 @@ internal sealed class PrefixEnvironment(ClientCall call, IReadOnlyList<Bytes> pr
     {
         var named = new Dictionary<string, KeyValue>(NameComparer);
         var bytes = 0L;
-        await foreach (var key in keys.Where(static key => !SettingNames.IsFolder(key)))
+        await foreach (var key in keys.Where(IsSetting))
         {
             var name = SettingNames.Flatten(Encoding.UTF8.GetString(key.Key.Span[prefix.Length..]), separator);
             if (!EnvWriter.IsDottedName(name))
             {
                 throw new CommandException(
-                    $"the key {DiffPrinter.Quote(key.Key)} cannot be a variable, whose name may have only ASCII "
-                    + "letters, digits, \"_\", \".\" and \"-\"; rename the key, or use a longer prefix");
+                    $"the key {DiffPrinter.Quote(key.Key)} cannot be a variable. A name may have only ASCII "
+                    + "letters, digits, \"_\", \".\" and \"-\". Rename the key, or use a longer prefix");
             }
 
             if (!named.TryAdd(name, key))
@@ -127,8 +131,8 @@ internal sealed class PrefixEnvironment(ClientCall call, IReadOnlyList<Bytes> pr
         if (ProtectedVariables.Contains(name))
         {
             throw new CommandException(
-                $"the key {DiffPrinter.Quote(key)} would set {name}, which can make a program run other code; find out "
-                + "who wrote it with `quorate history`. Use --allow only if you trust everyone who can write that key");
+                $"the key {DiffPrinter.Quote(key)} would set {name}, which some programs use to load code or to "
+                + $"redirect connections. Rename the key, or add --allow {name} if you trust everyone who can write it");
         }
 
         var isSet = call.Context.Environment(name) is not null;

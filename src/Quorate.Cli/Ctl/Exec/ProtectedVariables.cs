@@ -14,21 +14,32 @@ internal static class ProtectedVariables
         + "SYSTEMROOT WINDIR USERPROFILE APPDATA LOCALAPPDATA PSMODULEPATH "
 
         // Language runtimes.
-        + "DOTNET_* COMPLUS_* CORECLR_* COR_* ASPNETCORE_HOSTINGSTARTUP* MONO_* JAVA_HOME JAVA_OPTS JAVA_TOOL_OPTIONS "
-        + "_JAVA_OPTIONS JDK_JAVA_OPTIONS CLASSPATH NODE_OPTIONS NODE_PATH NPM_CONFIG_* PYTHON* PERL* RUBY* GEM_* "
-        + "BUNDLE_* PHPRC PHP_INI_SCAN_DIR LUA_* ERL_* GOFLAGS "
+        + "CORECLR_* COR_* MONO_* JAVA_HOME JAVA_OPTS JAVA_TOOL_OPTIONS _JAVA_OPTIONS JDK_JAVA_OPTIONS CLASSPATH "
+        + "NODE_OPTIONS NODE_PATH PYTHON* PERL* RUBY* GEM_* BUNDLE_* PHPRC PHP_INI_SCAN_DIR LUA_* ERL_* GOFLAGS "
 
         // Programs that other programs start.
         + "EDITOR VISUAL PAGER BROWSER LESSOPEN LESSCLOSE GIT_* SSH_ASKPASS SUDO_ASKPASS KUBECONFIG AWS_CONFIG_FILE "
 
         // Connections and their trust, including those of this program.
-        + "HTTP_PROXY HTTPS_PROXY ALL_PROXY OPENSSL_* SSL_CERT_* SSLKEYLOGFILE CURL_* REQUESTS_CA_BUNDLE "
-        + "NODE_EXTRA_CA_CERTS NODE_TLS_* QUORATE_* _QUORATE_* ETCDCTL_*";
+        + "OPENSSL_* SSL_CERT_* SSLKEYLOGFILE CURL_* REQUESTS_CA_BUNDLE NODE_EXTRA_CA_CERTS NODE_TLS_* QUORATE_* "
+        + "_QUORATE_* ETCDCTL_*";
+
+    // Programs read these in lower or mixed case too.
+    private const string NamesInAnyCase =
+        "HTTP_PROXY HTTPS_PROXY ALL_PROXY NPM_CONFIG_* DOTNET_* COMPLUS_* ASPNETCORE_HOSTINGSTARTUP*";
 
     private static readonly string[] Patterns = Names.Split(' ');
+    private static readonly string[] PatternsInAnyCase = NamesInAnyCase.Split(' ');
 
-    /// <summary>Ignores case, as Windows, .NET's configuration and npm do.</summary>
-    public static bool Contains(string name) => Array.Exists(Patterns, pattern => pattern.EndsWith('*')
-        ? name.StartsWith(pattern[..^1], StringComparison.OrdinalIgnoreCase)
-        : name.Equals(pattern, StringComparison.OrdinalIgnoreCase));
+    private static readonly StringComparison SystemComparison =
+        OperatingSystem.IsWindows() ? StringComparison.OrdinalIgnoreCase : StringComparison.Ordinal;
+
+    public static bool Contains(string name) =>
+        Matches(name, Patterns, SystemComparison)
+        || Matches(name, PatternsInAnyCase, StringComparison.OrdinalIgnoreCase);
+
+    private static bool Matches(string name, string[] patterns, StringComparison comparison) =>
+        Array.Exists(patterns, pattern => pattern.EndsWith('*')
+            ? name.StartsWith(pattern[..^1], comparison)
+            : name.Equals(pattern, comparison));
 }

@@ -1,5 +1,6 @@
 using Quorate.Cli.Ctl.Keys;
 using Quorate.Cli.Errors;
+using Quorate.Cli.Text;
 using Quorate.Client;
 using Variables = System.Collections.Generic.List<(string Name, string? Value)>;
 
@@ -41,6 +42,12 @@ internal sealed class RestartingCommand(
         }
     }
 
+    private static string NameChanges(Variables before, Variables after)
+    {
+        string[] names = [.. after.Except(before).Concat(before.Except(after)).Select(one => one.Name).Distinct()];
+        return names.Length == 1 ? names[0] : $"{names[0]} and {Plural.Of(names.Length - 1, "other variable")}";
+    }
+
     // A view survives outages, compactions and restores. Its first snapshot counts as a change, which covers the time
     // since the variables were read.
     private async Task FollowAsync(PrefixView view)
@@ -62,7 +69,7 @@ internal sealed class RestartingCommand(
             var restarts = changed.IsCompletedSuccessfully && !running.IsCompleted;
             if (restarts)
             {
-                call.Context.WarnNow("the environment has changed; restarting the command");
+                call.Context.WarnNow($"{NameChanges(variables, await changed)} changed; restarting the command");
             }
 
             await stop.CancelAsync();
@@ -121,7 +128,7 @@ internal sealed class RestartingCommand(
     {
         if (_warned.Add(cause))
         {
-            call.Context.WarnNow($"the command keeps its environment: {message}");
+            call.Context.WarnNow($"not restarting the command: {message}");
         }
     }
 }

@@ -12,6 +12,11 @@ internal sealed class SettledWatch(ClientCall call, WatchOrder order, TimeSpan q
     private readonly ChangeBursts _bursts = new(quietTime, call.Context.Time);
     private readonly TaskCompletionSource<long> _synced = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
+    private readonly Lock _gate = new();
+    private long _revision;
+    private bool _hasFailed;
+    private bool _hasResumed;
+
     /// <summary>Runs until it is canceled.</summary>
     /// <exception cref="CommandException">The command cannot be started.</exception>
     /// <exception cref="QuorateException">The watch has failed.</exception>
@@ -28,17 +33,37 @@ internal sealed class SettledWatch(ClientCall call, WatchOrder order, TimeSpan q
 
     private async Task CollectAsync(CancellationToken cancellationToken)
     {
-        await foreach (var update in order.RunAsync(call, call.Context.WarnNow, cancellationToken))
+        var watch = order with { OnResumed = () => RetryAfterOutage(hasResumed: true) };
+        await foreach (var update in watch.RunAsync(call, call.Context.WarnNow, cancellationToken))
         {
             if (update.Kind == WatchUpdateKind.Changes && update.Events.Count > 0)
             {
-                _bursts.Add(update.Events[^1].Revision);
+                AddChange(update.Events[^1].Revision);
             }
             else if (update.Kind == WatchUpdateKind.Synced && !_synced.TrySetResult(update.Revision))
             {
                 // The watch has started over, so any key may have changed.
-                _bursts.Add(update.Revision);
+                AddChange(update.Revision);
             }
+        }
+    }
+
+    private void AddChange(long revision)
+    {
+        using var scope = _gate.EnterScope();
+        _revision = revision;
+        _bursts.Add(revision);
+    }
+
+    // The command usually reads from the cluster, so an outage can make it fail. It may end before or after the outage.
+    private void RetryAfterOutage(bool hasFailed = false, bool hasResumed = false)
+    {
+        using var scope = _gate.EnterScope();
+        _hasFailed |= hasFailed;
+        _hasResumed |= hasResumed;
+        if (_hasFailed && _hasResumed)
+        {
+            _bursts.Add(_revision);
         }
     }
 
@@ -47,7 +72,9 @@ internal sealed class SettledWatch(ClientCall call, WatchOrder order, TimeSpan q
     {
         if (order.WantsInitial)
         {
-            await RunOnceAsync(await _synced.Task.WaitAsync(ended), interrupted);
+            var revision = await _synced.Task.WaitAsync(ended);
+            Interlocked.CompareExchange(ref _revision, revision, comparand: 0);
+            await RunOnceAsync(revision, interrupted);
         }
 
         while (true)
@@ -58,15 +85,24 @@ internal sealed class SettledWatch(ClientCall call, WatchOrder order, TimeSpan q
 
     private async Task RunOnceAsync(long revision, CancellationToken cancellationToken)
     {
-        var code = await new ChildCommand(order.Command).RunAsync(
-            call.Context, [("ETCD_WATCH_REVISION", $"{revision}"), ("QUORATE_WATCH_REVISION", $"{revision}")],
-            cancellationToken);
+        lock (_gate)
+        {
+            (_hasFailed, _hasResumed) = (false, false);
+        }
+
+        (string, string?)[] variables =
+        [
+            ("ETCD_WATCH_REVISION", $"{revision}"), ("QUORATE_WATCH_REVISION", $"{revision}"),
+            ("QUORATE_ENDPOINTS", string.Join(',', call.Options.Endpoints)),
+        ];
+        var code = await new ChildCommand(order.Command).RunAsync(call.Context, variables, cancellationToken);
         cancellationToken.ThrowIfCancellationRequested();
         if (code != 0)
         {
             call.Context.WarnNow(
                 $"'{order.Command[0]}' exited with code {code} at revision {revision}; it runs again after the next "
-                + "change");
+                + "change or outage");
+            RetryAfterOutage(hasFailed: true);
         }
     }
 }

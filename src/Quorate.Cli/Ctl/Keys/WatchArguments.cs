@@ -29,8 +29,8 @@ internal sealed class WatchArguments(IKeyArguments keys)
     private readonly Option<TimeSpan?> _settle = Duration.Option(
         "--settle",
         "Instead of printing changes, run COMMAND once when they have been quiet for this long, or at the latest "
-        + $"after {ChangeBursts.DelayFactorMax} times as long. It gets QUORATE_WATCH_REVISION, and the watch continues "
-        + "if it fails. With --initial, it also runs at the start.");
+        + $"after {ChangeBursts.DelayFactorMax} times as long. With --initial, it also runs at the start. It gets "
+        + "QUORATE_WATCH_REVISION and QUORATE_ENDPOINTS, but no password. The watch continues if it fails.");
 
     private readonly Option<bool> _pipesValue = new("--stdin")
     {

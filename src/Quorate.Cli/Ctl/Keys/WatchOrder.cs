@@ -15,6 +15,9 @@ internal sealed record WatchOrder(KeyRange Keys, WatchOptions Options, IReadOnly
     /// <summary>Whether the command gets each value as its standard input.</summary>
     public bool PipesValue { get; init; }
 
+    /// <summary>Called when the watch has a connection again.</summary>
+    public Action? OnResumed { get; init; }
+
     /// <summary>
     /// Starts the watch, on the command line and in the shell. The end of the initial values comes with the deletes
     /// that a restarted watch has missed.
@@ -31,7 +34,7 @@ internal sealed record WatchOrder(KeyRange Keys, WatchOptions Options, IReadOnly
             warn($"watching only this exact key; {advice}");
         }
 
-        var options = Options with { OnConnectionChanged = error => warn(DescribeConnection(error)) };
+        var options = Options with { OnConnectionChanged = error => ReportConnection(error, warn) };
         var deletes = WantsInitial ? new ResetDeletes() : null;
         await foreach (var update in call.StreamAsync(Start, cancellationToken))
         {
@@ -52,6 +55,15 @@ internal sealed record WatchOrder(KeyRange Keys, WatchOptions Options, IReadOnly
                 new WatchUpdate(WatchUpdateKind.Changes, response.Header, response.Header.Revision, response.Events));
     }
 
-    private static string DescribeConnection(QuorateException? error) =>
-        error is null ? "the watch has resumed" : $"the watch has no connection and keeps retrying: {error.Message}";
+    private void ReportConnection(QuorateException? error, Action<string> warn)
+    {
+        if (error is not null)
+        {
+            warn($"the watch has no connection and keeps retrying: {error.Message}");
+            return;
+        }
+
+        warn("the watch has resumed");
+        OnResumed?.Invoke();
+    }
 }

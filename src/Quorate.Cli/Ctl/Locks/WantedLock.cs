@@ -57,7 +57,8 @@ internal sealed record WantedLock(string Name, int? Limit)
         var holder = oldest?.DescribeAt(call.Context.Time.GetUtcNow());
         var message = Limit is null
             ? $"the lock {quoted} is held by another client{holder}"
-            : $"the semaphore {quoted} has reached its limit of {Limit}; `quorate locks` lists its holders";
+            : $"the semaphore {quoted} has reached its limit of {Limit}; give its name to `quorate locks` to list "
+                + "its holders";
         return new CommandException(message) { ExitCode = ExitCodes.LockHeld };
     }
 

@@ -84,7 +84,6 @@ internal sealed class DirectoryExport
         var changed = counts.GetValueOrDefault(ChangeKind.Change);
         var deleted = counts.GetValueOrDefault(ChangeKind.Delete);
         var keys = added + changed + plan.Unchanged;
-        var listed = isDryRun ? plan.Changes : [];
         if (call.WantsJson)
         {
             call.Context.Out.WriteLine(EtcdJson.Object(json =>
@@ -100,7 +99,8 @@ internal sealed class DirectoryExport
             return;
         }
 
-        Print(call, listed);
+        // Unlike a key, a deleted file has no history, so its name is always printed.
+        Print(call, plan.Changes.Where(change => isDryRun || change.Kind == ChangeKind.Delete));
         call.Context.Out.WriteLine(isDryRun
             ? $"Dry run: {added} to add, {changed} to change, {deleted} to delete, {plan.Unchanged} unchanged"
             : $"Exported {Plural.Of(keys, "key")} at revision {revision} to {TerminalText.Escape(name)}: {added} "
