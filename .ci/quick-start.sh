@@ -58,20 +58,24 @@ with_dev_ports() {
   sed -E "s/:2379\b/:${ports[0]}/g; s/:22379\b/:${ports[1]}/g; s/:32379\b/:${ports[2]}/g"
 }
 
-# Prints the lines of a README's `sh` blocks. Not every shell accepts a comment after a command, so a line
-# `<!-- prints: TEXT -->` after a block may give the output of its last command. It is printed as such a comment.
+# Prints the lines of a README's `sh` blocks. A `text` block right after one has the output of its last command, which
+# is printed as a comment after that command.
 readme_lines() {
   awk '
     function flush() { if (last != "") print last; last = "" }
-    /^```/ { if (!inside) flush(); inside = $0 == "```sh"; next }
-    inside { if (NF) { flush(); last = $0 }; next }
-    last != "" && sub(/^<!-- prints: /, "") && sub(/ -->$/, "") { last = last "  # " $0 }
-    { flush() }
+    /^```/ {
+      if (block != "") { if (block == "```text") flush(); block = ""; next }
+      block = $0; separator = "  # "
+      if (block != "```text") flush()
+      next
+    }
+    block == "```sh" && NF { flush(); last = $0; next }
+    block == "```text" && last != "" { last = last separator $0; separator = "\\n"; next }
+    NF { flush() }
     END { flush() }' "$1"
 }
 
-# Runs a README's `sh` blocks, except the lines that build, install, test or start Quorate. The `bash` blocks of
-# README.md start their own nodes on fixed ports, so TourTests runs them in a network namespace.
+# Runs a README's `sh` blocks, except the lines that build, install, test or start Quorate.
 run_readme() {
   local line lines=0
   while IFS= read -r line; do
@@ -82,6 +86,26 @@ run_readme() {
     lines=$((lines + 1))
   done < <(readme_lines "$1" | with_dev_ports)
   [ "$lines" -ge 3 ] || fail "$1 has fewer than three commands to try"
+}
+
+# Continues from README.md, which has written the key "color", with more requests to all three nodes.
+try_clients() {
+  local line
+  while IFS= read -r line; do
+    run_readme_line "$line"
+  done < <(with_dev_ports <<'END'
+quorate get color  # color\ngreen
+quorate get color --print-value-only --wait 30s --endpoints "127.0.0.1:2379,127.0.0.1:22379,127.0.0.1:32379"  # green
+curl -s -S -f 127.0.0.1:2379/key -d '{"color":"blue","shape":"round"}'
+curl -s -S -f 127.0.0.1:22379/key/color  # {"color":"blue"}
+curl -s -S -f -X PUT 127.0.0.1:32379/key/a/b -H 'Content-Type: application/octet-stream' --data-binary 'any bytes'
+curl -s -S -f 127.0.0.1:2379/key/a/b -H 'Accept: application/octet-stream'  # any bytes
+curl -s -S -f '127.0.0.1:22379/key/color?level=stale'  # {"color":"blue"}
+curl -s -S -f -X DELETE 127.0.0.1:22379/key/shape
+curl -s -S -o /dev/null -w '%{http_code}' 127.0.0.1:2379/key/shape  # 404
+curl -s -S -f 127.0.0.1:2379/status
+END
+  )
 }
 
 # Runs one command. The text after two spaces and `# ` is its expected output, with `\n` between lines.

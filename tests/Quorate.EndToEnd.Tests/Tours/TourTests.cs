@@ -34,15 +34,14 @@ public sealed class TourTests
         Path.Combine(Checkout.Root, "tests/Quorate.EndToEnd.Tests/Tours/SeparateMachines", name), hasTerminals: true);
 
     [FactNeeding(Needs.Namespaces, "ip", "curl", "script")]
-    public async Task The_three_node_cluster_of_the_readme_works()
+    public async Task The_cluster_that_is_started_node_by_node_works()
     {
-        var section = (await File.ReadAllLinesAsync(Path.Combine(Checkout.Root, "README.md")))
+        var section = (await File.ReadAllLinesAsync(Path.Combine(Checkout.Root, "docs/start/dev.md")))
             .SkipWhile(line => line != "## A cluster, node by node").Skip(1)
             .TakeWhile(line => !line.StartsWith("## ", StringComparison.Ordinal));
-        var markdown = string.Join('\n', section).Replace("```bash", "```sh", StringComparison.Ordinal);
 
-        // The README gives the output of a block's last command in an HTML comment after the block.
-        var asTour = Regex.Replace(markdown, "\n```\n<!-- prints: (.*) -->", "  # $1\n```");
+        // The output of a block's last command is in a text block after it.
+        var asTour = Regex.Replace(string.Join('\n', section), "\n```\n\n```text\n(.*)", "  # $1");
         var typed = TourPage.Parse(asTour.Split('\n')).Commands;
         TourCommand[] commands =
         [
@@ -51,7 +50,7 @@ public sealed class TourTests
             new(0, "./quorate member list --endpoints localhost:8093 | grep -c 'started.*false$'", "3"),
         ];
 
-        await RunAsync("README.md", new TourPage(commands, Hosts: []), hasTerminals: false);
+        await RunAsync("dev.md", new TourPage(commands, Hosts: []), hasTerminals: false);
 
         Assert.Contains(typed, command => command.Answer is not null);
     }
