@@ -111,7 +111,7 @@ public sealed class MemoryPlanTests
     [Fact]
     public void The_sizing_page_has_the_figures_of_the_plan()
     {
-        var page = File.ReadAllText(Path.Combine(Checkout.Root, "docs", "operations", "sizing.md"));
+        var page = File.ReadAllText(Path.Combine(Checkout.Root, "docs", "reference", "sizing.md"));
         long[] limits = [192, 256, 512, 1024, 4096];
         MemoryPlan[] plans = [.. limits.Select(mib => new MemoryPlan(OptionsOf(), mib * MiB))];
         Func<MemoryPlan, long>[] rows =
