@@ -47,14 +47,14 @@ public sealed partial class WalksTests
     {
         // A glossary name that ends with an ellipsis only has to match the start of an identifier.
         Finding.AssertNone(
-            from line in Repository.Lines("docs/concepts/glossary.md").Index()
+            from line in Repository.Lines("docs/internals/glossary.md").Index()
             let cells = line.Item.Split('|')
             where cells.Length > 2
             from Match code in Name().Matches(cells[2])
             let name = code.Groups["name"].Value
             where !name.TrimEnd('…').Split('.')
                 .All(part => Regex.IsMatch(AllSources, name.EndsWith('…') ? $@"\b{part}" : $@"\b{part}\b"))
-            select new Finding("docs/concepts/glossary.md", line.Index + 1, $"`{name}` is in no source file"));
+            select new Finding("docs/internals/glossary.md", line.Index + 1, $"`{name}` is in no source file"));
     }
 
     [Fact]
