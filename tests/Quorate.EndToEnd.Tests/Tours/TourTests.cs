@@ -3,15 +3,22 @@ using System.Text.RegularExpressions;
 
 namespace Quorate.EndToEnd.Tests.Tours;
 
-/// <summary>Every page of docs/tours does what it says, command by command, on real processes.</summary>
+/// <summary>
+/// Every page of docs/tours does what it says, command by command, on real processes. Most run as a longer script in
+/// the folder Scripts, which adds the waits, retries and checks that a reader does not need.
+/// </summary>
 [SupportedOSPlatform("linux")]
 public sealed class TourTests
 {
     private static readonly string Folder = Path.Combine(Checkout.Root, "docs", "tours");
 
+    private static readonly string Scripts = Path.Combine(Checkout.Root, "tests/Quorate.EndToEnd.Tests/Tours/Scripts");
+
     private static readonly IReadOnlyList<string> Names = [.. Directory.EnumerateFiles(Folder, "*.md")
+        .Concat(Directory.EnumerateFiles(Scripts, "*.md"))
         .Select(file => Path.GetFileName(file))
         .Where(name => name != "README.md")
+        .Distinct()
         .Order(StringComparer.Ordinal)];
 
     public static TheoryData<string> Pages => [.. Names];
@@ -19,6 +26,41 @@ public sealed class TourTests
     [TheoryNeeding(Needs.Namespaces, "ip", "curl", "script")]
     [MemberData(nameof(Pages))]
     public Task Tour_gives_its_documented_output(string name) => RunAsync(name, hasTerminals: true);
+
+    [Theory]
+    [InlineData("balsa.md")]
+    [InlineData("easc.md")]
+    [InlineData("etcd.md")]
+    [InlineData("raftdb.md")]
+    public void Script_runs_the_commands_of_its_tour_in_order_and_checks_their_output(string name)
+    {
+        var script = new Queue<TourCommand>(TourPage.Parse(File.ReadAllLines(PathOf(name))).Commands);
+        var blocks = Regex.Matches(File.ReadAllText(Path.Combine(Folder, name)), "(?<=```shell-session\n)[^`]*");
+        var shown = Regex.Matches(
+            string.Concat(blocks), @"^\$ (?<text>.*<<'EOF'(\n.*)*?\nEOF|.*)\n(?<output>([^$].*\n)*)",
+            RegexOptions.Multiline);
+
+        Assert.NotEmpty(shown);
+        foreach (Match command in shown)
+        {
+            var (text, output) = (command.Groups["text"].Value, command.Groups["output"].Value.TrimEnd('\n'));
+            while (script.TryPeek(out var next) && !Runs(next, text, output))
+            {
+                script.Dequeue();
+            }
+
+            Assert.True(script.TryDequeue(out _), $"The script does not run '{text}' with the output '{output}'.");
+        }
+
+        // The script may make curl quiet and patient, and may continue the line with a filter or another command.
+        static bool Runs(TourCommand command, string text, string output)
+        {
+            var plain = Regex.Replace(command.Text, @"^curl -sS?f?( --retry \S+ --retry-delay 1 \S+)?", "curl");
+            return plain == text
+                ? output == TourCommand.Left || output == (command.Answer ?? "")
+                : output is "" or TourCommand.Left && Regex.IsMatch(plain, $@"^{Regex.Escape(text)}(;| \|) ");
+        }
+    }
 
     [FactNeeding(Needs.Namespaces, "ip", "curl", "script")]
     public Task Interactive_tutorial_also_works_without_a_terminal() => RunAsync("permazen.md", hasTerminals: false);
@@ -63,7 +105,7 @@ public sealed class TourTests
 
         var needingMore = Names.Where(name =>
         {
-            var page = TourPage.Parse(File.ReadAllLines(Path.Combine(Folder, name)));
+            var page = TourPage.Parse(File.ReadAllLines(PathOf(name)));
             return page.Hosts.Count > 0 || page.Commands.Any(command => Regex.IsMatch(command.Text, NeedsLinux));
         });
 
@@ -78,6 +120,9 @@ public sealed class TourTests
         Assert.Equal(expected, expected.Intersect(Names));
     }
 
+    private static string PathOf(string name) =>
+        Path.Combine(File.Exists(Path.Combine(Scripts, name)) ? Scripts : Folder, name);
+
     // The reader starts each node in its own terminal, and continues when it is ready.
     private static TourCommand InOwnTerminalIfServer(TourCommand command)
     {
@@ -87,7 +132,7 @@ public sealed class TourTests
     }
 
     private static async Task RunAsync(string name, bool hasTerminals) =>
-        await RunAsync(name, TourPage.Parse(await File.ReadAllLinesAsync(Path.Combine(Folder, name))), hasTerminals);
+        await RunAsync(name, TourPage.Parse(await File.ReadAllLinesAsync(PathOf(name))), hasTerminals);
 
     private static async Task RunAsync(string name, TourPage page, bool hasTerminals)
     {
