@@ -18,7 +18,7 @@ internal sealed record DrawnCase
     // A burst that is larger waits for the memory budget of requests, which has a time limit of its own.
     private const int BurstBytesInFlightMax = 24_000_000;
 
-    // The smallest supported limit; see docs/operations/sizing.md.
+    // The smallest supported limit; see docs/reference/sizing.md.
     private const int SmallestMemoryMiB = 184;
 
     // This bounds the time of a run.

@@ -3,7 +3,7 @@ using Quorate.Client;
 namespace Quorate.Checks;
 
 /// <summary>
-/// Runs a <see cref="DrawnCase"/> on one build. It checks the three promises of docs/operations/space.md, and that no
+/// Runs a <see cref="DrawnCase"/> on one build. It checks the three promises of docs/reference/space.md, and that no
 /// member's anonymous memory exceeds its limit.
 /// </summary>
 /// <param name="context">The check.</param>

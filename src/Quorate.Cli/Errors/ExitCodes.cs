@@ -1,6 +1,6 @@
 namespace Quorate.Cli.Errors;
 
-/// <summary>The process exit codes; see docs/operations/command-line.md.</summary>
+/// <summary>The process exit codes; see docs/reference/command-line.md.</summary>
 internal static class ExitCodes
 {
     public const int Ok = 0;

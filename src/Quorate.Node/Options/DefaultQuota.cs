@@ -1,6 +1,6 @@
 namespace Quorate.Node;
 
-/// <summary>Computes the storage quota when none is configured; see docs/operations/space.md.</summary>
+/// <summary>Computes the storage quota when none is configured; see docs/reference/space.md.</summary>
 internal static class DefaultQuota
 {
     /// <summary>

@@ -1,6 +1,6 @@
 namespace Quorate.Node;
 
-/// <summary>Divides the memory limit of a node at startup; see docs/operations/sizing.md.</summary>
+/// <summary>Divides the memory limit of a node at startup; see docs/reference/sizing.md.</summary>
 /// <remarks>
 /// Fixed memory is reserved. Transient memory has a share, at which a cache evicts or a write waits. Only the store's
 /// lasting memory (keys, versions, leases and users) is measured against a threshold.

@@ -5,7 +5,7 @@ namespace Quorate.Node;
 
 /// <summary>
 /// Compares the store's memory with the <see cref="MemoryPlan"/>, so that puts stop before the system kills the
-/// process. Owned by the node loop; see docs/operations/sizing.md.
+/// process. Owned by the node loop; see docs/reference/sizing.md.
 /// </summary>
 /// <param name="plan">The division of the memory limit.</param>
 /// <param name="inMemory">Whether values stay in memory too.</param>

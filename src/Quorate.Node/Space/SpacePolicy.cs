@@ -7,7 +7,7 @@ namespace Quorate.Node;
 
 /// <summary>
 /// Decides when to compact, delay or reject. It has no clock, I/O or state. Its promises are in
-/// docs/operations/space.md, and its rules in docs/adr/0049-space-policy.md.
+/// docs/reference/space.md, and its rules in docs/adr/0049-space-policy.md.
 /// </summary>
 /// <remarks>
 /// A member acts on its own waiting writes, memory and disk, and the leader on everything else. That is safe because a

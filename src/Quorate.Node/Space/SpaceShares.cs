@@ -4,7 +4,7 @@ namespace Quorate.Node;
 
 /// <summary>
 /// Divides one resource among the prefixes that have limits, for one version of the store; see
-/// docs/operations/policies.md. Each such prefix is an account, identified by the index of its policy.
+/// docs/reference/policies.md. Each such prefix is an account, identified by the index of its policy.
 /// </summary>
 /// <remarks>
 /// An account has its <c>max-bytes</c> reserved. A quarter of the free space is split evenly, and beyond that, accounts

@@ -1,6 +1,6 @@
 namespace Quorate.Server;
 
-/// <summary>Specifies the compatibility mode of the HTTP API; see docs/develop/http-api.md.</summary>
+/// <summary>Specifies the compatibility mode of the HTTP API; see docs/reference/http-api.md.</summary>
 public enum Compat
 {
     /// <summary>The native behavior: a missing key returns 404, and a follower forwards writes.</summary>

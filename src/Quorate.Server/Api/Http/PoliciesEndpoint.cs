@@ -7,7 +7,7 @@ using Quorate.Server.Services;
 
 namespace Quorate.Server.Api.Http;
 
-/// <summary><c>/policies</c>: lists, sets and deletes policies; see docs/operations/policies.md.</summary>
+/// <summary><c>/policies</c>: lists, sets and deletes policies; see docs/reference/policies.md.</summary>
 internal sealed class PoliciesEndpoint(PolicyCalls policies, ClusterCalls cluster, Responder responder)
 {
     private const string Prefix = "prefix", PrefixBase64 = "prefixBase64", User = "user";

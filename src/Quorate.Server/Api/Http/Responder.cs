@@ -149,7 +149,7 @@ internal sealed class Responder(ClusterCalls cluster)
     public Task SendErrorAsync(HttpContext http, Failure rejection, Action<Utf8JsonWriter> writeMore) =>
         SendErrorAsync(http, ApiError.Of(cluster.Explain(rejection)), writeMore);
 
-    /// <summary>Sends an error response; see docs/develop/http-api.md for its fields.</summary>
+    /// <summary>Sends an error response; see docs/reference/http-api.md for its fields.</summary>
     public Task SendErrorAsync(HttpContext http, ApiError error) => SendErrorAsync(http, error, static _ => { });
 
     /// <summary>Sends an error response with additional JSON fields.</summary>

@@ -5,7 +5,7 @@ using Quorate.Node;
 
 namespace Quorate.Server;
 
-/// <summary>Sends <c>POST /join</c> with a name and a peer address; see docs/develop/http-api.md.</summary>
+/// <summary>Sends <c>POST /join</c> with a name and a peer address; see docs/reference/cluster.md.</summary>
 internal sealed class JoinCall(OutgoingConnections outgoing, JoinOptions options)
 {
     private const int ResponseBytesMax = 64 * 1024;

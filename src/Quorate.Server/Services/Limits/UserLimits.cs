@@ -20,7 +20,7 @@ internal enum OverRate
 
 /// <summary>
 /// Enforces each user's limits on request rate, watcher count and lease count on this member; see
-/// docs/operations/policies.md.
+/// docs/reference/policies.md.
 /// </summary>
 internal sealed class UserLimits(
     UserRules rules, LimitRejections rejections, ReadPipeline reads, MemoryBudget memory, TimeProvider time)
