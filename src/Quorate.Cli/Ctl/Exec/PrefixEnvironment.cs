@@ -132,7 +132,8 @@ internal sealed class PrefixEnvironment(ClientCall call, IReadOnlyList<Bytes> pr
         {
             throw new CommandException(
                 $"the key {DiffPrinter.Quote(key)} would set {name}, which some programs use to load code or to "
-                + $"redirect connections. Rename the key, or add --allow {name} if you trust everyone who can write it");
+                + $"redirect connections. Rename the key, or add --allow {name} if you trust everyone who can "
+                + "write it");
         }
 
         var isSet = call.Context.Environment(name) is not null;
