@@ -12,11 +12,6 @@ public interface IRangeSink
     /// </summary>
     bool TryTake(in StoredKeyValue kv);
 
-    /// <summary>Called before the first version if their number is known, and they come in key order.</summary>
-    internal void Expect(long count)
-    {
-    }
-
     /// <summary>Called now and then while a key filter drops many keys, so that a long scan can yield.</summary>
     internal void OnKeysSkipped()
     {

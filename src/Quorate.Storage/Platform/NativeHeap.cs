@@ -52,6 +52,15 @@ internal static partial class NativeHeap
         _ = OperatingSystem.IsLinux() && end > first ? Advise(first, end - first, PopulateWrite) : 0;
     }
 
+    /// <inheritdoc cref="Prefault(nint, nint)"/>
+    public static unsafe void Prefault(Span<byte> block)
+    {
+        fixed (byte* address = block)
+        {
+            Prefault((nint)address, block.Length);
+        }
+    }
+
     [LibraryImport("libc", EntryPoint = "madvise")]
     private static partial int Advise(nint address, nint length, int advice);
 

@@ -29,11 +29,6 @@ internal unsafe ref struct RangeWalk(KvReader reader, RangeQuery query, long rev
     {
         _single = KeyRange.IsSingle(query.RangeEnd.Span) ? reader.Find(query.Key.Span, revision) : null;
         var count = query is { NoCount: true, CountOnly: false } ? 0 : Count();
-        if (count > 1 && !_filters && query.OrderBy == SortTarget.Key)
-        {
-            sink.Expect(Math.Min(count, _limit));
-        }
-
         var isCursorValid = query.CountOnly || TryRead();
         _values?.Dispose();
         if (!isCursorValid)

@@ -38,10 +38,7 @@ internal sealed class KvService(ServiceLayer services, GrpcCalls calls) : KV.KVB
         for (var attempt = 1; ; attempt++)
         {
             var response = new EncodedRange(
-                direct is null ? long.MaxValue : LargeRange.BufferedBytesMax(direct.Memory), options.Memory)
-            {
-                CanBeStreamed = direct is not null,
-            };
+                direct is null ? long.MaxValue : LargeRange.BufferedBytesMax(direct.Memory), options.Memory);
             var read = calls.Settle(await services.Kv.RangeWholeAsync(KvRequests.ToQuery(request), response, options));
             if (!response.IsFull)
             {

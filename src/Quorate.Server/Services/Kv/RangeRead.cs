@@ -72,8 +72,6 @@ internal readonly struct RangeRead(RangeQuery query, IResponseSink sink) : IRead
             return sink.TryTake(kv);
         }
 
-        void IRangeSink.Expect(long count) => sink.Expect(count);
-
         void IRangeSink.OnKeysSkipped() => ReadPacing.Yield();
     }
 }

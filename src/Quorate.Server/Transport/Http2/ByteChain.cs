@@ -86,10 +86,10 @@ internal sealed class ByteChain : IBufferWriter<byte>
         }
     }
 
-    /// <summary>Takes over an array from the shared pool, without copying it.</summary>
-    public void Adopt(byte[] rented, int length)
+    /// <summary>Takes over an array without copying it. One from the shared pool is returned after use.</summary>
+    public void Adopt(byte[] bytes, int length, bool isPooled)
     {
-        var piece = new Piece(rented) { End = length };
+        var piece = new Piece(bytes) { End = length, IsPooled = isPooled };
         Link(piece, piece);
         Length += length;
     }

@@ -1,15 +1,13 @@
 using System.Buffers.Binary;
-using Grpc.Core;
 using Quorate.Mvcc;
 using Quorate.Server.Api.Grpc.Marshalling;
 using Quorate.Server.Services;
 using Quorate.Server.Transport.Http2;
-using CallOptions = Quorate.Server.Services.CallOptions;
 
 namespace Quorate.Server.Api.Grpc.Direct;
 
 /// <summary>
-/// Sends a large Range response without building it in memory. A gRPC message starts with its length, so the response
+/// Sends a Range response that is too large to build in memory. A gRPC message starts with its length, so the response
 /// is first measured from the index. Each piece is then read when flow control has accepted the previous one.
 /// </summary>
 internal sealed class LargeRange(KvCalls store, GrpcCalls calls, DirectContext call, CallOptions options)
@@ -80,10 +78,9 @@ internal sealed class LargeRange(KvCalls store, GrpcCalls calls, DirectContext c
             {
                 // A gRPC status cannot follow a partial message, so reset the stream. Transient errors use
                 // REFUSED_STREAM, which clients report as UNAVAILABLE and retry.
-                var status = GrpcErrors.Of(error);
-                var mayPass = error.Code is FailureCode.Compacted || status.StatusCode == StatusCode.Unavailable;
+                var mayPass = error.Code is FailureCode.Compacted or FailureCode.ShuttingDown or FailureCode.NoLeader;
                 call.Reset(mayPass ? Http2Error.RefusedStream : Http2Error.Internal);
-                throw status;
+                throw GrpcErrors.Of(error);
             }
 
             piece = next;

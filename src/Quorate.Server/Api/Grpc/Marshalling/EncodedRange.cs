@@ -7,6 +7,7 @@ using Quorate.Mvcc;
 using Quorate.Protocol;
 using Quorate.Server.Services;
 using Quorate.Server.Transport.Http2;
+using Quorate.Storage;
 
 namespace Quorate.Server.Api.Grpc.Marshalling;
 
@@ -22,18 +23,11 @@ internal sealed class EncodedRange(long bytesMax, MemoryReservation? memory = nu
     public const long MessageBytesMax = int.MaxValue - PieceBytes;
 
     private const int PieceBytes = 32 * 1024;
-    private const int FullBytes = PieceBytes * 7 / 8;
 
-    // Once the response exceeds this size, buffers for large values no longer come from the array pool. The pool would
-    // round each buffer's size up, and keep the memory after use.
+    // Once the response exceeds this size, its buffers no longer come from the array pool, which has too few and would
+    // keep their memory. Small values then share blocks on the large object heap, which the collector does not move.
     private const int PooledBytesMax = 4 << 20;
-
-    // The response's size is estimated once this much of it has been read.
-    private const int SampleBytes = 64 << 10;
-
-    // Sending in pieces visits each key twice more, to measure the response. With smaller values that costs more than
-    // the buffers save.
-    private const int StreamedBytesPerKeyMin = 1024;
+    private const int BlockBytes = 1 << 20;
 
     // The extra memory reserved per key for the objects and field names of a JSON response. The reservation multiplies
     // this by its Weight, as it does for keys and values, to cover the copies made for JSON.
@@ -47,8 +41,6 @@ internal sealed class EncodedRange(long bytesMax, MemoryReservation? memory = nu
     private int _free = -1;
     private long _length;
     private long _charge;
-    private long _keys;
-    private long _expectedKeys;
 
     /// <summary>
     /// The memory to reserve before retrying a read that exceeded the memory budget and so returned no keys. It is 0 if
@@ -65,20 +57,14 @@ internal sealed class EncodedRange(long bytesMax, MemoryReservation? memory = nu
     /// </summary>
     public int SentBytes { get; init; }
 
-    /// <summary>
-    /// Whether the caller can send the response in pieces instead. If so, a response of large values that would not
-    /// fit in pooled buffers becomes full after its first keys.
-    /// </summary>
-    public bool CanBeStreamed { get; init; }
-
     /// <summary>The response without its key-values.</summary>
     public RangeResponse Rest { get; } = new();
 
     /// <summary>The size of the range when encoded as a RangeResponse.</summary>
     public int MessageLength => checked((int)(Rest.CalculateSize() + _length + SentBytes));
 
-    private bool LooksTooLarge => _length >= SampleBytes && _length >= StreamedBytesPerKeyMin * _keys
-        && _length * _expectedKeys > PooledBytesMax * _keys;
+    // The most that the last buffer may leave unused.
+    private int SpareBytes => _charge > PooledBytesMax ? BlockBytes : PieceBytes;
 
     /// <summary>Serializes the range as a RangeResponse and releases its buffers.</summary>
     public static void Serialize(EncodedRange range, SerializationContext context)
@@ -129,7 +115,7 @@ internal sealed class EncodedRange(long bytesMax, MemoryReservation? memory = nu
     public bool TryTake(in StoredKeyValue kv)
     {
         var length = KvEncoder.LengthOf(kv, out var fieldsLength);
-        if ((_length > 0 && _length + length > bytesMax) || LooksTooLarge)
+        if (_length > 0 && _length + length > bytesMax)
         {
             IsFull = true;
             return false;
@@ -143,12 +129,8 @@ internal sealed class EncodedRange(long bytesMax, MemoryReservation? memory = nu
         }
 
         new KvEncoder(Take(length)).Write(kv, fieldsLength);
-        _keys++;
         return true;
     }
-
-    /// <inheritdoc/>
-    void IRangeSink.Expect(long count) => _expectedKeys = CanBeStreamed ? count : 0;
 
     /// <inheritdoc/>
     public void Clear()
@@ -158,7 +140,7 @@ internal sealed class EncodedRange(long bytesMax, MemoryReservation? memory = nu
     }
 
     private bool TryReserve(MemoryReservation reservation) =>
-        _charge <= MessageBytesMax && reservation.TryReserve(_charge + (_pieces.Count > 0 ? PieceBytes : 0));
+        _charge <= MessageBytesMax && reservation.TryReserve(_charge + (_pieces.Count > 0 ? SpareBytes : 0));
 
     // Called when memory for the next key cannot be reserved; returns whether to keep reading. A streamed response ends
     // its current message early. Any other response keeps reading but stores no keys, to measure how much memory a
@@ -177,7 +159,7 @@ internal sealed class EncodedRange(long bytesMax, MemoryReservation? memory = nu
             reservation.Resize(0);
         }
 
-        NeededBytes = _charge > MessageBytesMax ? long.MaxValue : _charge + (isWhole ? PieceBytes : 0);
+        NeededBytes = _charge > MessageBytesMax ? long.MaxValue : _charge + (isWhole ? SpareBytes : 0);
         return isWhole && NeededBytes <= reservation.MaxBytes;
     }
 
@@ -194,7 +176,7 @@ internal sealed class EncodedRange(long bytesMax, MemoryReservation? memory = nu
         }
 
         _pieces.Clear();
-        (_length, _keys, _free) = (0, 0, -1);
+        (_length, _free) = (0, -1);
     }
 
     /// <summary>Writes the fields without a length prefix, and releases the buffers.</summary>
@@ -207,10 +189,10 @@ internal sealed class EncodedRange(long bytesMax, MemoryReservation? memory = nu
         {
             // Hand nearly full buffers over to the output, and copy the others. Handing over a mostly empty buffer
             // would keep more memory in use than was charged to the memory budget.
-            if (chain is not null && piece is { IsPooled: true, Rented.Length: PieceBytes, Length: > FullBytes })
+            if (chain is not null && piece.Rented.Length >= PieceBytes && IsNearlyFull(piece.Rented, piece.Length))
             {
                 keys.End();
-                chain.Adopt(piece.Rented, piece.Length);
+                chain.Adopt(piece.Rented, piece.Length, piece.IsPooled);
                 piece.IsPooled = false;
             }
             else
@@ -222,6 +204,8 @@ internal sealed class EncodedRange(long bytesMax, MemoryReservation? memory = nu
         keys.End();
         GiveBack();
     }
+
+    private static bool IsNearlyFull(byte[] buffer, int length) => length > buffer.Length - (buffer.Length / 8);
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private Span<byte> Take(int count)
@@ -240,9 +224,15 @@ internal sealed class EncodedRange(long bytesMax, MemoryReservation? memory = nu
 
     private void AddPiece(int count)
     {
-        var size = _pieces.Count == 0 ? count : Math.Max(count, PieceBytes);
-        _pieces.Add(size == PieceBytes || _length <= PooledBytesMax
-            ? (ArrayPool<byte>.Shared.Rent(size), 0, true)
-            : (GC.AllocateUninitializedArray<byte>(size), 0, false));
+        if (_length <= PooledBytesMax)
+        {
+            var size = _pieces.Count == 0 ? count : Math.Max(count, PieceBytes);
+            _pieces.Add((ArrayPool<byte>.Shared.Rent(size), 0, true));
+            return;
+        }
+
+        var block = GC.AllocateUninitializedArray<byte>(count > PieceBytes ? count : BlockBytes);
+        NativeHeap.Prefault(block);
+        _pieces.Add((block, 0, false));
     }
 }
