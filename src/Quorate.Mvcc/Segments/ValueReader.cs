@@ -153,7 +153,9 @@ internal sealed unsafe class ValueReader : IDisposable
             cache.Add(row, value);
         }
 
-        if (!segments.IsForScan || value.Length <= ScanWarmingBytesMax)
+        // A scan cannot evict, so the neighbors must leave room for the values that it does read.
+        var isHalfEmpty = cache.UnusedBytes > cache.Bytes / 2;
+        if (!segments.IsForScan || (value.Length <= ScanWarmingBytesMax && isHalfEmpty))
         {
             CacheWarmer.AddNeighbors(segment, row, cache);
         }
