@@ -59,7 +59,7 @@ internal static partial class ExtensionsLog
     public static partial void DocumentSkipped(this ILogger logger, string prefix, string cause);
 
     [LoggerMessage(136, LogLevel.Warning,
-        "The key '{UsedKey}' hides '{HiddenKey}', because both define the same setting. Remove it from one of them.")]
+        "The key '{UsedKey}' hides '{HiddenKey}' where both define the same setting. Remove it from one of them.")]
     public static partial void KeysCollide(this ILogger logger, string usedKey, string hiddenKey);
 
     [LoggerMessage(140, LogLevel.Information, "The job '{Job}' is next due at {Occurrence:u}.")]

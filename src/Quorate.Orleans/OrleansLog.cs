@@ -28,10 +28,10 @@ internal static partial class OrleansLog
 
     [LoggerMessage(
         306, LogLevel.Warning,
-        "Found {Count} keys under '{Keys}', and none under the key prefix '{Prefix}', set by {Origin}. Orleans "
-        + "continues with the existing keys, without the prefix. To move to the prefix, stop all silos and Orleans "
-        + "clients, run `{Command}`, and add the Prefix to {Connection}. If the keys belong to another application, "
-        + "only add the Prefix there.")]
+        "Orleans does not use the key prefix '{Prefix}', set by {Origin}. Found {Count} keys under '{Keys}' and none "
+        + "under the prefix, so it continues with the existing keys. If they belong to another application, stop this "
+        + "one now, and append ';Prefix={Prefix}' to {Connection}. If they are its own, stop all its silos and Orleans "
+        + "clients, run `{Command}`, and then append the same text.")]
     public static partial void UnprefixedKeysUsed(
         this ILogger logger, long count, string keys, string prefix, string? origin, string command, string connection);
 

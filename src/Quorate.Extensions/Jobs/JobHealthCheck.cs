@@ -80,8 +80,7 @@ internal sealed class JobHealthCheck(ScheduledJob job) : IHealthCheck
 
     private string? FindDelay(JobState state)
     {
-        // During a rollout, the leader may have another schedule.
-        if (!state.Follows(job.Schedule))
+        if (state.Schedule is not { } stored)
         {
             return null;
         }
@@ -90,6 +89,12 @@ internal sealed class JobHealthCheck(ScheduledJob job) : IHealthCheck
         if (job.Time.GetUtcNow() - next <= job.Options.LeaseDuration + DelayTolerance)
         {
             return null;
+        }
+
+        if (!state.Follows(job.Schedule))
+        {
+            return $"The run for {next:u} is overdue: the job's leader has another schedule, '{stored.Cron}' in "
+                + $"{stored.TimeZone}. It may be an old instance, or another job with the same name.";
         }
 
         return state.Unfinished is { } running

@@ -5,6 +5,7 @@ namespace Quorate.Extensions;
 /// <summary>The occurrences of a cron expression in a time zone. All results are in UTC.</summary>
 internal sealed record JobSchedule(string Cron, CronExpression Expression, TimeZoneInfo Zone)
 {
+    private const int StandardFields = 5;
     private const int FieldsWithSeconds = 6;
 
     private static readonly TimeSpan Resolution = TimeSpan.FromSeconds(1);
@@ -15,6 +16,11 @@ internal sealed record JobSchedule(string Cron, CronExpression Expression, TimeZ
     {
         var fields = cron.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries);
         var text = string.Join(' ', fields);
+        if (fields.Length is not (StandardFields or FieldsWithSeconds) && !text.StartsWith('@'))
+        {
+            throw new FormatException($"It has {fields.Length} fields.");
+        }
+
         var format = fields.Length == FieldsWithSeconds ? CronFormat.IncludeSeconds : CronFormat.Standard;
         try
         {

@@ -133,6 +133,19 @@ public sealed class ScheduledJobTests(ThreeNodes nodes) : IClassFixture<ThreeNod
     }
 
     [Fact]
+    public async Task Instance_whose_schedule_the_leader_does_not_follow_reports_its_overdue_run()
+    {
+        await using var leader = await StartAsync("a", cron: "0 23 * * *");
+        await WaitForLogAsync("is next due at 2027-01-01 23:00:00Z");
+        await using var other = await StartAsync("b");
+        Assert.Equal(HealthStatus.Healthy, (await CheckAsync(other)).Status);
+
+        _clock.SetUtcNow(Midnight.AddHours(1.5));
+
+        await WaitForProblemAsync(other, "another schedule, '0 23 * * *'");
+    }
+
+    [Fact]
     public async Task Start_in_the_future_is_reported_and_the_advice_resumes_the_job_without_a_repeat()
     {
         await using (await StartAsync("a"))
@@ -176,6 +189,7 @@ public sealed class ScheduledJobTests(ThreeNodes nodes) : IClassFixture<ThreeNod
 
     [Theory]
     [InlineData("job", "* * *", "'* * *' of the job 'job' is invalid")]
+    [InlineData("job", "* * * *", "It has 4 fields")]
     [InlineData("job", "61 * * * *", "Minutes")]
     [InlineData("job", "0 0 30 2 *", "never occurs")]
     [InlineData("job", "H * * * *", "H is not supported")]
