@@ -140,9 +140,10 @@ public sealed class DirectoryExportTests : InputFixture
         var preview = await ExportAsync([.. prune, "--dry-run", "--exit-code"]);
         var written = await ExportAsync();
         Assert.Contains("old/deep/file=old", Describe(Target));
-        await ExportAsync(prune);
+        var pruned = await ExportAsync(prune);
 
         Assert.Equal(4, preview.ExitCode);
+        Assert.StartsWith("- \"old/deep/file\"\nExported", pruned.Out);
         Assert.StartsWith("- \"old/deep/file\"\n~ \"changed\"\nDry run: 0 to add, 1 to change, 1 to", preview.Out);
         Assert.EndsWith("0 added, 1 changed, 0 deleted, 1 unchanged\n", written.Out);
         Assert.Equal(".git/config=old|changed=new|local/x=old|same=new", Describe(Target));

@@ -50,6 +50,7 @@ public sealed class ExecCommandTests(RealNode node) : IClassFixture<RealNode>, I
     [InlineData("would set DYLD_INSERT_LIBRARIES,", "DYLD_INSERT_LIBRARIES")]
     [InlineData("would set dotnet_startup_hooks,", "dotnet_startup_hooks")]
     [InlineData("would set https_proxy,", "https_proxy")]
+    [InlineData("would set Quorate__Endpoints,", "Quorate/Endpoints")]
     [InlineData("would set QUORATE_ENDPOINTS,", "QUORATE_ENDPOINTS")]
     [InlineData("/A=B\" cannot be a variable", "A=B")]
     [InlineData("/BASH_FUNC_ls%%\" cannot be a variable", "BASH_FUNC_ls%%")]

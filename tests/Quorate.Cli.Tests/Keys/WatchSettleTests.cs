@@ -28,7 +28,7 @@ public sealed class WatchSettleTests(RealNode node) : IClassFixture<RealNode>
     }
 
     [FactNeeding(Needs.Unix, "sh")]
-    public async Task Failed_command_runs_again_after_an_outage_and_gets_the_endpoints()
+    public async Task Failed_command_runs_again_after_an_outage()
     {
         using var folder = new TempFolder();
         var runs = Path.Combine(folder, "runs");
@@ -37,7 +37,7 @@ public sealed class WatchSettleTests(RealNode node) : IClassFixture<RealNode>
             cluster.ConnectionString,
             [
                 "watch", "app/", "--prefix", "--initial", "--settle=10ms", "--timeout=1m", "--dial-timeout=1m", "--",
-                "sh", "-c", "echo $QUORATE_ENDPOINTS >>\"$0\"; exit $(wc -l <\"$0\")", runs,
+                "sh", "-c", "echo run >>\"$0\"; exit $(wc -l <\"$0\")", runs,
             ]);
         await watch.AwaitErrorAsync("'sh' exited with code 1 at revision 1;");
 
@@ -47,7 +47,6 @@ public sealed class WatchSettleTests(RealNode node) : IClassFixture<RealNode>
 
         await watch.AwaitErrorAsync("'sh' exited with code 2 at revision 1;");
         await watch.StopAsync();
-        Assert.All(await File.ReadAllLinesAsync(runs), line => Assert.Equal(cluster.ConnectionString, line));
     }
 
     [TheoryNeeding(Needs.Unix, "sh")]

@@ -21,12 +21,13 @@ internal static class ProtectedVariables
         + "EDITOR VISUAL PAGER BROWSER LESSOPEN LESSCLOSE GIT_* SSH_ASKPASS SUDO_ASKPASS KUBECONFIG AWS_CONFIG_FILE "
 
         // Connections and their trust, including those of this program.
-        + "OPENSSL_* SSL_CERT_* SSLKEYLOGFILE CURL_* REQUESTS_CA_BUNDLE NODE_EXTRA_CA_CERTS NODE_TLS_* QUORATE_* "
-        + "_QUORATE_* ETCDCTL_*";
+        + "OPENSSL_* SSL_CERT_* SSLKEYLOGFILE CURL_* REQUESTS_CA_BUNDLE NODE_EXTRA_CA_CERTS NODE_TLS_* _QUORATE_* "
+        + "ETCDCTL_*";
 
     // Programs read these in lower or mixed case too.
     private const string NamesInAnyCase =
-        "HTTP_PROXY HTTPS_PROXY ALL_PROXY NPM_CONFIG_* DOTNET_* COMPLUS_* ASPNETCORE_HOSTINGSTARTUP*";
+        "HTTP_PROXY HTTPS_PROXY ALL_PROXY NPM_CONFIG_* DOTNET_* COMPLUS_* ASPNETCORE_HOSTINGSTARTUP* QUORATE_* "
+        + "ASPIRE__QUORATE__*";
 
     private static readonly string[] Patterns = Names.Split(' ');
     private static readonly string[] PatternsInAnyCase = NamesInAnyCase.Split(' ');

@@ -90,18 +90,15 @@ internal sealed class SettledWatch(ClientCall call, WatchOrder order, TimeSpan q
             (_hasFailed, _hasResumed) = (false, false);
         }
 
-        (string, string?)[] variables =
-        [
-            ("ETCD_WATCH_REVISION", $"{revision}"), ("QUORATE_WATCH_REVISION", $"{revision}"),
-            ("QUORATE_ENDPOINTS", string.Join(',', call.Options.Endpoints)),
-        ];
-        var code = await new ChildCommand(order.Command).RunAsync(call.Context, variables, cancellationToken);
+        var code = await new ChildCommand(order.Command).RunAsync(
+            call.Context, [("ETCD_WATCH_REVISION", $"{revision}"), ("QUORATE_WATCH_REVISION", $"{revision}")],
+            cancellationToken);
         cancellationToken.ThrowIfCancellationRequested();
         if (code != 0)
         {
             call.Context.WarnNow(
                 $"'{order.Command[0]}' exited with code {code} at revision {revision}; it runs again after the next "
-                + "change or outage");
+                + "change, or if the watch reconnects");
             RetryAfterOutage(hasFailed: true);
         }
     }

@@ -30,7 +30,8 @@ internal sealed class WatchArguments(IKeyArguments keys)
         "--settle",
         "Instead of printing changes, run COMMAND once when they have been quiet for this long, or at the latest "
         + $"after {ChangeBursts.DelayFactorMax} times as long. With --initial, it also runs at the start. It gets "
-        + "QUORATE_WATCH_REVISION and QUORATE_ENDPOINTS, but no password. The watch continues if it fails.");
+        + "QUORATE_WATCH_REVISION, but no password and no flag, so set QUORATE_ENDPOINTS for both. The watch "
+        + "continues if it fails.");
 
     private readonly Option<bool> _pipesValue = new("--stdin")
     {

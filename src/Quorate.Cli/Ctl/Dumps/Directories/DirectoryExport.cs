@@ -99,8 +99,7 @@ internal sealed class DirectoryExport
             return;
         }
 
-        // Unlike a key, a deleted file has no history, so its name is always printed.
-        Print(call, plan.Changes.Where(change => isDryRun || change.Kind == ChangeKind.Delete));
+        Print(call, isDryRun ? plan.Changes : []);
         call.Context.Out.WriteLine(isDryRun
             ? $"Dry run: {added} to add, {changed} to change, {deleted} to delete, {plan.Unchanged} unchanged"
             : $"Exported {Plural.Of(keys, "key")} at revision {revision} to {TerminalText.Escape(name)}: {added} "
@@ -187,9 +186,16 @@ internal sealed class DirectoryExport
     {
         var prompt = ConfirmationPrompt.At(call.Context);
         var deletes = plan.Changes.Where(static change => change.Kind == ChangeKind.Delete).ToList();
-        if (deletes.Count > 0 && !parsed.GetValue(_yes) && prompt.CanAsk(call))
+        var asks = deletes.Count > 0 && !parsed.GetValue(_yes) && prompt.CanAsk(call);
+
+        // Unlike a key, a deleted file has no history. So the names come first, in case the export fails halfway.
+        if (asks || !call.WantsJson)
         {
             Print(call, deletes);
+        }
+
+        if (asks)
+        {
             await prompt.RequireAsync(call, $"Delete {Plural.Of(deletes.Count, "file")}?", cancellationToken);
         }
     }
