@@ -56,6 +56,7 @@ public sealed class MemoryLimitTests(MemoryLimitTests.SmallNode node) : IClassFi
         var rejections = Budget.Rejections;
         var wires = await Task.WhenAll(
             Enumerable.Range(0, Connections).Select(_ => ConnectAsync(node.Node.ClientUrl, window: 0)));
+        List<Http2Wire> unanswered = [];
         foreach (var wire in wires)
         {
             for (var stream = 1; stream < 2 * streams; stream += 2)
@@ -65,14 +66,22 @@ public sealed class MemoryLimitTests(MemoryLimitTests.SmallNode node) : IClassFi
                 await wire.SendAsync([Frame(Headers, EndHeaders, stream, headers), .. frames]);
             }
 
-            await wire.SettleAsync();
+            if (!(await wire.SettleAsync()).Contains(Headers))
+            {
+                unanswered.Add(wire);
+            }
         }
 
-        // A large range is sent in pieces, so only one unread value is certain to remain for each connection.
-        var leastBytes = kind == "large Range" ? Connections << 20 : Budget.Limit / 4;
-        await Wait.UntilAsync(() => Budget.Used >= leastBytes);
+        // A large range releases its first reservation when it switches to pieces, so usage can fall until each
+        // connection has started a response.
+        if (kind == "large Range")
+        {
+            await Task.WhenAll(unanswered.Select(static wire => wire.NextAsync(Headers)));
+        }
+
+        await Wait.UntilAsync(() => Budget.Used >= Budget.Limit / 4);
         await AssertOthersAreServedAsync();
-        Assert.InRange(Budget.Used, leastBytes, Budget.Limit);
+        Assert.InRange(Budget.Used, Budget.Limit / 4, Budget.Limit);
         Assert.True(streams < 600 || Budget.Rejections > rejections);
 
         Array.ForEach(wires, static wire => wire.Dispose());
