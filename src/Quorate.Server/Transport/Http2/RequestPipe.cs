@@ -79,7 +79,7 @@ internal sealed class RequestPipe(Http2Client client, Http2Stream stream) : Pipe
     {
         if (!Volatile.Read(ref _hasEnded))
         {
-            End(EndsWithStream ? null : ClosedEarly());
+            End(EndsWithStream ? null : new IOException("The request stream was closed before the body was complete."));
         }
     }
 
@@ -148,8 +148,6 @@ internal sealed class RequestPipe(Http2Client client, Http2Stream stream) : Pipe
         LeavePlace();
     }
 
-    private static IOException ClosedEarly() => new("The request stream was closed before the body was complete.");
-
     private void End(Exception? error)
     {
         lock (_writing)
@@ -169,10 +167,8 @@ internal sealed class RequestPipe(Http2Client client, Http2Stream stream) : Pipe
         var result = await _pipe.Reader.ReadAsync(CancellationToken.None);
         if (stream.IsClosed)
         {
-            // The handler would take the rest of an interrupted message for an invalid one.
-            return result.Buffer.IsEmpty
-                ? new ReadResult(result.Buffer, isCanceled: false, isCompleted: true)
-                : throw ClosedEarly();
+            // Unread bytes are dropped, because the handler would take an interrupted message for an invalid one.
+            return new ReadResult(result.Buffer.Slice(result.Buffer.End), isCanceled: false, isCompleted: true);
         }
 
         cancellationToken.ThrowIfCancellationRequested();
