@@ -31,13 +31,16 @@ public sealed class TourTests
     [InlineData("balsa.md")]
     [InlineData("easc.md")]
     [InlineData("etcd.md")]
+    [InlineData("partition.md")]
+    [InlineData("permazen.md")]
     [InlineData("raftdb.md")]
     public void Script_runs_the_commands_of_its_tour_in_order_and_checks_their_output(string name)
     {
         var script = new Queue<TourCommand>(TourPage.Parse(File.ReadAllLines(PathOf(name))).Commands);
         var blocks = Regex.Matches(File.ReadAllText(Path.Combine(Folder, name)), "(?<=```shell-session\n)[^`]*");
         var shown = Regex.Matches(
-            string.Concat(blocks), @"^\$ (?<text>.*<<'EOF'(\n.*)*?\nEOF|.*)\n(?<output>([^$].*\n)*)",
+            string.Concat(blocks),
+            @"^(\$|KeyValue>) (?<text>.*<<'EOF'(\n.*)*?\nEOF|(.*\\\n)*.*)\n(?<output>((?!\$|KeyValue> ).*\n)*)",
             RegexOptions.Multiline);
 
         Assert.NotEmpty(shown);
@@ -52,13 +55,15 @@ public sealed class TourTests
             Assert.True(script.TryDequeue(out _), $"The script does not run '{text}' with the output '{output}'.");
         }
 
-        // The script may make curl quiet and patient, and may continue the line with a filter or another command.
+        // The script may make curl quiet and patient, repeat a command until it succeeds, and continue the line with a
+        // filter or another command.
         static bool Runs(TourCommand command, string text, string output)
         {
             var plain = Regex.Replace(command.Text, @"^curl -sS?f?( --retry \S+ --retry-delay 1 \S+)?", "curl");
             return plain == text
                 ? output == TourCommand.Left || output == (command.Answer ?? "")
-                : output is "" or TourCommand.Left && Regex.IsMatch(plain, $@"^{Regex.Escape(text)}(;| \|) ");
+                : output is "" or TourCommand.Left
+                    && Regex.IsMatch(plain, $@"^(until )?{Regex.Escape(text)}(;| \|+) ");
         }
     }
 
