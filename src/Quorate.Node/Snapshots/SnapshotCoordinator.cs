@@ -66,7 +66,7 @@ internal sealed class SnapshotCoordinator : IDisposable
             () => StepIf(_taker.HasWork, StepTaker),
             () => StepIf(_sender.HasWork, _sender.Step),
             () => StepIf(_receiver.HasWork, _receiver.Step),
-            () => store.DeleteGarbage(isPaced: space.Pressure == DiskPressure.None));
+            () => store.DeleteGarbage(isPaced: space.Pressure == DiskPressure.None && !state.IsReclaimAwaited));
     }
 
     /// <summary>Called when a checkpoint has been written or has failed.</summary>
