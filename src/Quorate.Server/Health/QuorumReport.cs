@@ -72,7 +72,7 @@ internal sealed class QuorumReport
                 : Up == Needed && Up < Voters && !_isLeaderUnreachable ? "Quorum at risk"
                 : "Quorum OK";
             var voters = Voters == 1 ? "1 voter" : $"{Voters} voters";
-            var count = $"{Up} of {voters} {(Up == 1 ? "is" : "are")} up ({Needed} needed)";
+            var count = $"{Up} of {voters} {(Up == 1 || Voters == 1 ? "is" : "are")} up ({Needed} needed)";
             var leader = HasQuorum ? $"; the leader is {Leader}" : "";
             var down = Down.Count == 0 ? ""
                 : $"; {(_isLeaderUnreachable ? "down or not reachable from here" : "down")}: {string.Join(", ", Down)}";

@@ -5,12 +5,13 @@ namespace Quorate.Server.Transport.Http2;
 /// <summary>A FIFO byte queue made of pooled buffers. Not thread-safe.</summary>
 internal sealed class ByteChain : IBufferWriter<byte>
 {
-    private const int PieceBytesMin = 512;
+    /// <summary>How much of a response uses the array pool, which has too few buffers for more.</summary>
+    public const int PooledBytesMax = 4 << 20;
 
-    // The pool has too few buffers for a longer chain. It continues on the large object heap, where the garbage
-    // collector does not move its bytes.
-    private const int PooledBytesMax = 4 << 20;
-    private const int UnpooledPieceBytes = 1 << 20;
+    /// <summary>The size of the later buffers. They are on the large object heap, so they are never moved.</summary>
+    public const int UnpooledPieceBytes = 1 << 20;
+
+    private const int PieceBytesMin = 512;
 
     private Piece? _first;
     private Piece? _last;

@@ -24,11 +24,6 @@ internal sealed class EncodedRange(long bytesMax, MemoryReservation? memory = nu
 
     private const int PieceBytes = 32 * 1024;
 
-    // Once the response exceeds this size, its buffers no longer come from the array pool, which has too few and would
-    // keep their memory. Small values then share blocks on the large object heap, which the collector does not move.
-    private const int PooledBytesMax = 4 << 20;
-    private const int BlockBytes = 1 << 20;
-
     // The extra memory reserved per key for the objects and field names of a JSON response. The reservation multiplies
     // this by its Weight, as it does for keys and values, to cover the copies made for JSON.
     private const int JsonBytesPerKey = 48;
@@ -64,7 +59,7 @@ internal sealed class EncodedRange(long bytesMax, MemoryReservation? memory = nu
     public int MessageLength => checked((int)(Rest.CalculateSize() + _length + SentBytes));
 
     // The most that the last buffer may leave unused.
-    private int SpareBytes => _charge > PooledBytesMax ? BlockBytes : PieceBytes;
+    private int SpareBytes => _charge > ByteChain.PooledBytesMax ? ByteChain.UnpooledPieceBytes : PieceBytes;
 
     /// <summary>Serializes the range as a RangeResponse and releases its buffers.</summary>
     public static void Serialize(EncodedRange range, SerializationContext context)
@@ -224,14 +219,14 @@ internal sealed class EncodedRange(long bytesMax, MemoryReservation? memory = nu
 
     private void AddPiece(int count)
     {
-        if (_length <= PooledBytesMax)
+        if (_length <= ByteChain.PooledBytesMax)
         {
             var size = _pieces.Count == 0 ? count : Math.Max(count, PieceBytes);
             _pieces.Add((ArrayPool<byte>.Shared.Rent(size), 0, true));
             return;
         }
 
-        var block = GC.AllocateUninitializedArray<byte>(count > PieceBytes ? count : BlockBytes);
+        var block = GC.AllocateUninitializedArray<byte>(count > PieceBytes ? count : ByteChain.UnpooledPieceBytes);
         NativeHeap.Prefault(block);
         _pieces.Add((block, 0, false));
     }
