@@ -311,6 +311,26 @@ public sealed class CheckpointTests
     }
 
     [Fact]
+    public void Neighbors_leave_space_in_the_cache_for_the_values_that_a_scan_reads()
+    {
+        using var store = new StoreDriver(Checkpoints.Options(_files, 1 << 20, 1 << 19));
+        for (var i = 0; i < 4000; i++)
+        {
+            store.Put($"{i % 4}/{i:d4}", Value);
+        }
+
+        Checkpoints.Take(store.State);
+        using var scan = store.State.OpenView();
+        scan.UseForScan();
+        var everyFourth = new RangeQuery(StoreDriver.Bytes("0"), StoreDriver.Bytes("1"));
+        scan.Range(everyFourth);
+        var read = _files.BytesRead;
+
+        Assert.Equal(1000, scan.Range(everyFourth).Kvs.Count);
+        Assert.Equal(read, _files.BytesRead);
+    }
+
+    [Fact]
     public void Changes_are_read_ahead_but_a_damaged_value_is_never_copied()
     {
         using var store = Filled(keys: 1000, segmentBytes: 1 << 17);

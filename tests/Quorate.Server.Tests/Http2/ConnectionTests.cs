@@ -103,6 +103,21 @@ public sealed class ConnectionTests : IDisposable
     }
 
     [Fact]
+    public async Task Body_that_ends_with_its_stream_has_no_error_and_no_partial_message_after_a_reset()
+    {
+        using var wire = await OpenAsync();
+        await wire.SendAsync(Post(1, "/hold"));
+        var body = Assert.IsType<RequestPipe>((await NextHeldAsync()).Request.BodyReader);
+        body.EndsWithStream = true;
+
+        await wire.SendAsync(Frame(Data, 0, 1, Message([1, 2, 3]).AsSpan(..^1)), Frame(Reset, 0, 1, [0, 0, 0, 8]));
+        await wire.SettleAsync();
+        var read = await body.ReadAsync();
+
+        Assert.Equal((true, 0), (read.IsCompleted, read.Buffer.Length));
+    }
+
+    [Fact]
     public async Task Identical_header_blocks_each_add_their_own_entry_to_the_hpack_table()
     {
         byte[] remembered = [0x40, .. Header("a", "1")[1..]];
