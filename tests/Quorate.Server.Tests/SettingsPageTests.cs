@@ -12,7 +12,7 @@ public sealed class SettingsPageTests
 
         A flag of `quorate serve` such as `--data-dir` is also the variable `QUORATE_DATA_DIR` or `ETCD_DATA_DIR`, and
         the key `data-dir` in the config file. A name with a dot is a key in a section of that file.
-        [Configuration](../operations/configuration.md) describes precedence and value formats, and
+        [Configuration](configuration.md) describes precedence and value formats, and
         [another page](foreign-flags.md) lists the flags of other systems.
 
         The .NET key configures an [embedded node](../develop/embedding.md#settings), which has its own defaults for

@@ -7,7 +7,7 @@ using Quorate.Node;
 namespace Quorate.Server;
 
 /// <summary>
-/// Appends admin requests and denied requests to a file, as JSON lines; see docs/operations/audit.md. Recording never
+/// Appends admin requests and denied requests to a file, as JSON lines; see docs/reference/security.md. Recording never
 /// blocks a request. Thread-safe.
 /// </summary>
 internal sealed partial class AuditLog : IAsyncDisposable

@@ -70,9 +70,6 @@ public sealed class TourTests
     [FactNeeding(Needs.Namespaces, "ip", "curl", "script")]
     public Task Interactive_tutorial_also_works_without_a_terminal() => RunAsync("permazen.md", hasTerminals: false);
 
-    [FactNeeding(Needs.Namespaces, "ip", "curl", "script")]
-    public Task The_guide_to_securing_a_cluster_works() => RunAsync("../operations/secure.md", hasTerminals: false);
-
     [TheoryNeeding(Needs.Namespaces, "ip", "curl", "script")]
     [InlineData("easc.md")]
     [InlineData("permazen.md")]

@@ -4,7 +4,7 @@ using Strings = System.Collections.Generic.IReadOnlyList<string>;
 
 namespace Quorate.Server;
 
-/// <summary>The types in the <see cref="SettingTable"/>; see docs/operations/configuration.md.</summary>
+/// <summary>The types in the <see cref="SettingTable"/>; see docs/reference/configuration.md.</summary>
 internal static class SettingTypes
 {
     public static readonly SettingType<bool> Switch = new(

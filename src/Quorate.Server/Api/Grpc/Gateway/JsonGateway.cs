@@ -12,7 +12,7 @@ using WebSocketOptions = Microsoft.AspNetCore.Builder.WebSocketOptions;
 namespace Quorate.Server.Api.Grpc.Gateway;
 
 /// <summary>
-/// Serves etcd's API as JSON, by POST or over a WebSocket; see docs/develop/gateway.md. It only converts messages,
+/// Serves etcd's API as JSON, by POST or over a WebSocket; see docs/reference/http-api.md. It only converts messages,
 /// and calls the gRPC handlers.
 /// </summary>
 internal sealed class JsonGateway
