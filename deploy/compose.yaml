@@ -5,7 +5,7 @@
 name: quorate
 
 x-node: &node
-  image: quorate:0.2.0
+  image: quorate:0.3.0
   pull_policy: never
   command:
     - serve

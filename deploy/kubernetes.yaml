@@ -121,7 +121,7 @@ spec:
             - {name: data, mountPath: /var/lib/quorate}
             - {name: scratch, mountPath: /mnt}
             - {name: scratch, mountPath: /tmp}
-          image: quorate:0.2.0
+          image: quorate:0.3.0
           securityContext:
             allowPrivilegeEscalation: false
             capabilities:
@@ -251,7 +251,7 @@ spec:
             - {name: data, mountPath: /var/lib/quorate}
             - {name: scratch, mountPath: /mnt}
             - {name: scratch, mountPath: /tmp}
-          image: quorate:0.2.0
+          image: quorate:0.3.0
           securityContext:
             allowPrivilegeEscalation: false
             capabilities:

@@ -2,5 +2,5 @@ apiVersion: v2
 name: quorate
 description: A Raft key/value store that speaks etcd's v3 API
 type: application
-version: 0.2.0
-appVersion: 0.2.0
+version: 0.3.0
+appVersion: 0.3.0
