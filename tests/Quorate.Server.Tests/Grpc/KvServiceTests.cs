@@ -246,26 +246,31 @@ public sealed class KvServiceTests(GrpcNode node) : IClassFixture<GrpcNode>
     public async Task Replaced_files_are_truncated_step_by_step_unless_a_client_waits_for_their_space(bool isAwaited)
     {
         var (truncated, deleted) = (0, 0);
-        await using var own = await GrpcNode.StartAsync(node => node.Files = new FaultyDisk(new RealFileSystem(), call =>
+        var disk = new FaultyDisk(new RealFileSystem(), call =>
         {
             if (call.Path.EndsWith(".seg", StringComparison.Ordinal))
             {
                 truncated += call.Operation == DiskOperation.SetLength && call.End < call.File!.Length ? 1 : 0;
                 deleted += call.Operation == DiskOperation.Delete ? 1 : 0;
             }
-        }));
+        });
+        await using var own = await GrpcNode.StartAsync(node => node.Files = disk);
         var (member, value) = (own.Node.Server.Member, new string('v', 1_000_000));
         for (var i = 0; i < 8; i++)
         {
             await own.PutAsync($"{i}", value);
         }
 
-        await own.Kv.CompactAsync(new() { Revision = await own.PutAsync("saved", ""), Physical = true });
-        var emptied = await own.Kv.DeleteRangeAsync(new() { Key = Bytes("0"), RangeEnd = Bytes("9") });
+        await Wait.UntilAsync(() =>
+        {
+            using var view = member.OpenView();
+            return view.Stats.UnflushedBytes == 0;
+        });
+        await own.Kv.DeleteRangeAsync(new() { Key = Bytes("0"), RangeEnd = Bytes("9") });
         var reclaimed = new TaskCompletionSource();
         var waiting = isAwaited ? member.AwaitReclaimAsync(reclaimed.Task) : reclaimed.Task;
 
-        await own.Kv.CompactAsync(new() { Revision = emptied.Header.Revision });
+        await own.Kv.CompactAsync(new() { Revision = await own.PutAsync("later", "") });
         await Wait.UntilAsync(() => Volatile.Read(ref deleted) > 0 && !member.Status().IsReclaiming);
         reclaimed.SetResult();
         await waiting;
