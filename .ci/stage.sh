@@ -5,6 +5,9 @@ source .ci/results.sh
 source .ci/tools.sh
 source .ci/outputs.sh
 
+# A test in an extended class or project may belong to a later tier.
+export extended_tier='Tier=Extended&Tier!=System&Tier!=Simulator&Tier!=Nightly'
+
 # usage: check NAME COMMAND...
 # Runs a command that may write result files to the folder $results. The stage continues if it fails.
 # With --failed, a check that has passed is skipped. One that has failed gets the lines of its file `retry` in $retry.

@@ -10,6 +10,7 @@ public sealed class StalledNodeTests(RealNode node) : IClassFixture<RealNode>, I
     public void Dispose() => _stalled.Dispose();
 
     [FactNeeding("true")]
+    [Trait("Tier", "Extended")]
     public async Task Client_commands_succeed_when_one_endpoint_stalls_temporarily()
     {
         await node.RunAsync("put", "ready", "1");

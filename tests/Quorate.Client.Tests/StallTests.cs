@@ -7,6 +7,7 @@ namespace Quorate.Client.Tests;
 /// <summary>
 /// Tests how the client handles a stalled member, which keeps its connections open but sends nothing.
 /// </summary>
+[Trait("Tier", "Extended")]
 public sealed class StallTests(OneNode node, SecureNode secure)
     : IClassFixture<OneNode>, IClassFixture<SecureNode>, IDisposable
 {

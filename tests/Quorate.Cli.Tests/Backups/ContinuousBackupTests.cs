@@ -5,6 +5,7 @@ using Quorate.Server;
 namespace Quorate.Cli.Tests.Backups;
 
 /// <summary>A node that saves its changes to a directory, or to an S3 server that fails in chosen ways.</summary>
+[Trait("Tier", "Extended")]
 public sealed class ContinuousBackupTests : IAsyncLifetime
 {
     private const string Bucket = "s3://bucket/p";

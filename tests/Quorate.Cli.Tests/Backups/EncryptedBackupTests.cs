@@ -7,6 +7,7 @@ using Quorate.Server;
 namespace Quorate.Cli.Tests.Backups;
 
 /// <summary>Encrypted backups of a real node, in a directory and in S3.</summary>
+[Trait("Tier", "Extended")]
 public sealed class EncryptedBackupTests : IAsyncLifetime
 {
     private const string Secret = "a-value-that-must-stay-secret";

@@ -3,6 +3,7 @@ using Quorate.Cli.Tests.Fakes;
 namespace Quorate.Cli.Tests.Holding;
 
 /// <summary><c>lock</c> and <c>elect</c>, at a real node.</summary>
+[Trait("Tier", "Extended")]
 public sealed class LockCommandTests(RealNode node) : IClassFixture<RealNode>
 {
     [Fact]

@@ -6,6 +6,7 @@ using Quorate.DistributedLock;
 namespace Quorate.Cli.Tests.Holding;
 
 /// <summary><c>locks</c> and <c>lock --limit</c>, at a real node.</summary>
+[Trait("Tier", "Extended")]
 public sealed class LocksCommandTests(RealNode node) : IClassFixture<RealNode>
 {
     private const string Holder = @"address 127\.0\.0\.1 +\w+s";

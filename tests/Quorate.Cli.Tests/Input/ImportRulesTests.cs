@@ -66,6 +66,7 @@ public sealed class ImportRulesTests(RealNode node) : InputFixture(node)
     }
 
     [Fact]
+    [Trait("Tier", "Extended")]
     public async Task Import_outlasts_a_busy_lock_and_notices_a_key_that_gets_a_lease()
     {
         // The comments make the file large enough to report progress, which happens between each plan and its commit.

@@ -6,6 +6,7 @@ using Quorate.Client;
 namespace Quorate.Cli.Tests.Keys;
 
 /// <summary>A revert, copy or move of more keys than fit in one revision.</summary>
+[Trait("Tier", "Extended")]
 public sealed class EditInPartsTests(RealNode node) : IClassFixture<RealNode>, IAsyncLifetime
 {
     private const int Keys = 21_000;

@@ -226,6 +226,7 @@ public sealed class KeyCommandTests(RealNode node) : IClassFixture<RealNode>
     }
 
     [Fact]
+    [Trait("Tier", "Extended")]
     public async Task A_read_fails_over_from_a_hung_node()
     {
         using var hanging = new SilentNode();

@@ -5,6 +5,7 @@ using Shared;
 namespace Quorate.Cli.Tests.Learn;
 
 /// <summary>Makes random moves as the page does: it cuts the commands off at a frame, and adds one.</summary>
+[Trait("Tier", "Extended")]
 public sealed class RewindTests
 {
     private const int Moves = 40;

@@ -5,6 +5,7 @@ using Quorate.Client;
 namespace Quorate.Cli.Tests.Maintenance;
 
 /// <summary><c>make-mirror --standby</c> between separate clusters.</summary>
+[Trait("Tier", "Extended")]
 public sealed class StandbyTests : StandbyFixture
 {
     [Fact]

@@ -10,6 +10,7 @@ using Quorate.Storage;
 namespace Quorate.Cli.Tests.Offline;
 
 /// <summary><c>db verify</c>, <c>db salvage</c> and <c>recover</c> on real files.</summary>
+[Trait("Tier", "Extended")]
 public sealed class SalvageCommandTests : IDisposable
 {
     private readonly MadeDirectory _made = new();

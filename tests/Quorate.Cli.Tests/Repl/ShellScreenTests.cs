@@ -7,6 +7,7 @@ namespace Quorate.Cli.Tests.Repl;
 /// Runs shell sessions against real nodes, and compares their output with the golden files in <c>screens/shell/</c>.
 /// Covers a color terminal, a terminal without color, and a pipe.
 /// </summary>
+[Trait("Tier", "Extended")]
 public sealed class ShellScreenTests : IAsyncLifetime
 {
     private static readonly (string Where, string? Variable)[] Places =

@@ -6,6 +6,7 @@ namespace Quorate.Cli.Tests.Stored;
 
 /// <summary>Runs nodes and commands on data directories, backups and dumps that earlier releases wrote.</summary>
 [Collection(nameof(StoredNodes))]
+[Trait("Tier", "Extended")]
 public sealed class StoredDataTests
 {
     private const string Format1 = "4a9c240-cluster";

@@ -9,6 +9,7 @@ using Quorate.Client.Tests.Security;
 namespace Quorate.Client.Tests;
 
 /// <summary>Injects failures into the client's background loops. The logger throws in every test.</summary>
+[Trait("Tier", "Extended")]
 public sealed class BackgroundFailureTests(OneNode node) : IClassFixture<OneNode>
 {
     private static readonly TimeSpan TimeToLive = TimeSpan.FromSeconds(12);

@@ -6,6 +6,7 @@ using Quorate.Client.Tests.Security;
 namespace Quorate.Client.Tests;
 
 /// <summary>A client knows one address, and its connection stays open but delivers nothing.</summary>
+[Trait("Tier", "Extended")]
 public sealed class OneAddressStallTests : IClassFixture<ThreeNodes>, IDisposable
 {
     private const int ConnectionStalled = 4031;

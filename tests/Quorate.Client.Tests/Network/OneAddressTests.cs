@@ -6,6 +6,7 @@ using Quorate.Client.Tests.Security;
 namespace Quorate.Client.Tests;
 
 /// <summary>A client knows one address, behind which are three members.</summary>
+[Trait("Tier", "Extended")]
 public sealed class OneAddressTests() : ClusterFixture(3)
 {
     [Fact]

@@ -4,6 +4,7 @@ using Quorate.Client.Tests.Security;
 namespace Quorate.Client.Tests;
 
 /// <summary>Resets the connection at each step of each kind of call, from connecting to the last response.</summary>
+[Trait("Tier", "Extended")]
 public sealed class ResetTests(SecureNode node) : IClassFixture<SecureNode>, IAsyncLifetime
 {
     private const int StepsAtOnce = 24;

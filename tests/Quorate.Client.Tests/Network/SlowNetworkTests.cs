@@ -9,6 +9,7 @@ using Shared;
 namespace Quorate.Client.Tests;
 
 /// <summary>These tests mostly wait, so they run beside the others.</summary>
+[Trait("Tier", "Extended")]
 public sealed class SlowNetworkTests(SecureNode node) : IClassFixture<SecureNode>, IDisposable
 {
     private static readonly TimeSpan Far = TimeSpan.FromMilliseconds(400);

@@ -9,6 +9,7 @@ using Quorate.Storage;
 namespace Quorate.Server.Tests.Backup;
 
 /// <summary>Tests which backups are deleted. The backup destination and the disk are simulated in memory.</summary>
+[Trait("Tier", "Extended")]
 public sealed class BackupRetentionTests : IAsyncLifetime
 {
     private const long MiB = 1 << 20;

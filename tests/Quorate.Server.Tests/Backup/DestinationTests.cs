@@ -29,6 +29,7 @@ public sealed class DestinationTests : IDisposable
     }
 
     [Fact]
+    [Trait("Tier", "Extended")]
     public async Task Drill_gives_the_state_of_the_model_or_says_why_not()
     {
         var (merged, asked) = (0, 0);

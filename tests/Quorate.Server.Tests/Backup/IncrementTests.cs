@@ -21,6 +21,7 @@ public sealed class IncrementTests : IApplySink, IDisposable
     private int _fileCount;
 
     [Fact]
+    [Trait("Tier", "Extended")]
     public void Every_merge_equals_the_backup_of_its_view_under_random_commands()
     {
         var merges = 0;

@@ -3,6 +3,7 @@ using Quorate.Storage;
 
 namespace Quorate.Server.Tests.Backup;
 
+[Trait("Tier", "Extended")]
 public sealed class ScheduledBackupTests : IAsyncLifetime
 {
     private readonly RunningNode _node = new();

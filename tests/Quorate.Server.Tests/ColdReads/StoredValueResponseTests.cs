@@ -8,6 +8,7 @@ using static Quorate.Server.Tests.Grpc.GrpcNode;
 namespace Quorate.Server.Tests.ColdReads;
 
 /// <summary>Responses with many values from segment files, which are too large for pooled buffers.</summary>
+[Trait("Tier", "Extended")]
 public sealed class StoredValueResponseTests : IAsyncLifetime
 {
     private const int Keys = 1280;

@@ -13,6 +13,7 @@ using Quorate.Server.Tests.Nodes;
 namespace Quorate.Server.Tests.Embedding;
 
 /// <summary>Tests serving an embedded node's APIs as routes of the ASP.NET Core application that hosts it.</summary>
+[Trait("Tier", "Extended")]
 public sealed class MappingTests
 {
     [Fact]

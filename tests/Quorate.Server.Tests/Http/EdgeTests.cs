@@ -118,6 +118,7 @@ public sealed class EdgeTests
     }
 
     [Fact]
+    [Trait("Tier", "Extended")]
     public async Task Body_that_comes_too_slowly_is_answered_with_408()
     {
         await using var api = await ApiUnderTest.StartAsync();

@@ -5,6 +5,7 @@ using Quorate.Server.Tests.Nodes;
 namespace Quorate.Server.Tests.Joining;
 
 /// <summary>Joining, and the other calls between nodes, over TLS and unix sockets and with authentication.</summary>
+[Trait("Tier", "Extended")]
 public sealed class SecureJoinTests : IAsyncLifetime
 {
     private readonly TestCertificates _clientCa = new("Client CA");

@@ -4,6 +4,7 @@ using Quorate.Server.Tests.Nodes;
 
 namespace Quorate.Server.Tests.Limits;
 
+[Trait("Tier", "Extended")]
 public sealed class ClusterLoadTests
 {
     [Fact]

@@ -12,6 +12,7 @@ using TransactionsClient = Quorate.Protocol.V1.Transactions.TransactionsClient;
 namespace Quorate.Server.Tests.Limits;
 
 /// <summary>A greedy tenant must stop neither other users nor an administrator.</summary>
+[Trait("Tier", "Extended")]
 public sealed class TenantSpaceTests : IAsyncLifetime
 {
     private const int Quota = 4_000_000, ValueBytes = 100_000;

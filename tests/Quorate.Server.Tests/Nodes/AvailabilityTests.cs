@@ -12,6 +12,7 @@ namespace Quorate.Server.Tests.Nodes;
 /// </summary>
 /// <remarks>They run alone, because members detect stalls in real time.</remarks>
 [Collection(nameof(RunsAlone))]
+[Trait("Tier", "Extended")]
 public sealed class AvailabilityTests
 {
     [Fact]

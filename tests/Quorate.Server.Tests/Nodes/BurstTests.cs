@@ -10,6 +10,7 @@ using static Quorate.Server.Tests.Grpc.GrpcNode;
 namespace Quorate.Server.Tests.Nodes;
 
 /// <summary>A member with 128 MiB, under bursts and backups that need more than its transient memory.</summary>
+[Trait("Tier", "Extended")]
 public sealed class BurstTests
 {
     private const long MiB = 1 << 20, LimitBytes = 128 * MiB;

@@ -6,6 +6,7 @@ using Quorate.Storage;
 namespace Quorate.Server.Tests.Nodes;
 
 /// <summary>A data directory whose files are deleted or replaced, or do not belong together.</summary>
+[Trait("Tier", "Extended")]
 public sealed class DataDirectoryTests
 {
     [TheoryNeeding(Needs.Linux)]

@@ -6,6 +6,7 @@ using Quorate.Server.Tests.Http;
 namespace Quorate.Server.Tests.Nodes;
 
 /// <summary>Nodes that request to join a cluster.</summary>
+[Trait("Tier", "Extended")]
 public sealed class JoinTests : IAsyncLifetime
 {
     private readonly RunningNode[] _nodes = [new("n1"), new("n2"), new("n3")];

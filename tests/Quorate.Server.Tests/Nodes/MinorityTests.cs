@@ -6,6 +6,7 @@ namespace Quorate.Server.Tests.Nodes;
 public sealed class MinorityTests
 {
     [Fact]
+    [Trait("Tier", "Extended")]
     public async Task Node_without_a_quorum_serves_only_stale_reads_until_a_peer_returns()
     {
         await using var cluster = new ThreeNodes { HasStableLeader = false };

@@ -8,6 +8,7 @@ namespace Quorate.Server.Tests.Nodes;
 /// Quorate emulates the APIs of other stores, such as raftdb. These tests send requests that broke those stores, and
 /// check that real Quorate nodes are unharmed.
 /// </summary>
+[Trait("Tier", "Extended")]
 public sealed class StrayRequestTests : IAsyncLifetime
 {
     private readonly List<RunningNode> _nodes = [];

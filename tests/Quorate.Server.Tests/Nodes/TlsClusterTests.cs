@@ -8,6 +8,7 @@ using Quorate.Server.Tests.Http;
 namespace Quorate.Server.Tests.Nodes;
 
 /// <summary>Tests real clusters that use TLS, or that migrate from plaintext to TLS.</summary>
+[Trait("Tier", "Extended")]
 public sealed class TlsClusterTests : IAsyncLifetime
 {
     private readonly TestCertificates _ca = new();

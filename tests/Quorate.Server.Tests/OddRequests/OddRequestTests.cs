@@ -11,6 +11,7 @@ namespace Quorate.Server.Tests.OddRequests;
 /// an internal error, and all members keep the same state, also across snapshots and restarts.
 /// <c>ODD_SEEDS=1-100</c> or <c>ODD_SEEDS=17</c> runs other seeds.
 /// </summary>
+[Trait("Tier", "Extended")]
 public sealed class OddRequestTests(ITestOutputHelper output)
 {
     private const int Rounds = 4;

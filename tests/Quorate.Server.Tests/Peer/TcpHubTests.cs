@@ -6,6 +6,7 @@ using Quorate.Server.Tests.Nodes;
 
 namespace Quorate.Server.Tests.Peer;
 
+[Trait("Tier", "Extended")]
 public sealed class TcpHubTests
 {
     private static readonly UInt128 Cluster = 0xC1;

@@ -42,6 +42,7 @@ public sealed class NonInterferenceTests : IAsyncLifetime
     public Task DisposeAsync() => Task.WhenAll(_worlds.Select(static world => world.Secured.DisposeAsync()));
 
     [Fact]
+    [Trait("Tier", "Extended")]
     public Task Responses_do_not_depend_on_the_state_of_other_users() => RunAsync(seed: 1, rounds: 8);
 
     [Theory]

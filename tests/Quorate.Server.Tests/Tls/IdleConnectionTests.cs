@@ -6,6 +6,7 @@ using static Quorate.Server.Tests.Grpc.Http2Wire;
 namespace Quorate.Server.Tests.Tls;
 
 /// <summary>What a connection is charged while it is idle, busy or stalled.</summary>
+[Trait("Tier", "Extended")]
 public sealed class IdleConnectionTests(TlsListenerTests.Node node) : IClassFixture<TlsListenerTests.Node>
 {
     private const int ResponseBytes = 300_000;
