@@ -16,6 +16,7 @@ internal struct SegmentReader(int readAheadBytes) : IDisposable
     private byte[]? _buffer;
     private (ISegmentFile? File, int Start, int Length) _loaded;
     private (ISegmentFile? File, int Offset) _next;
+    private int _runStart;
 
     /// <summary>Names a value for a log message.</summary>
     public static string Describe(in SegmentRow row) =>
@@ -71,20 +72,28 @@ internal struct SegmentReader(int readAheadBytes) : IDisposable
     }
 
     /// <summary>
-    /// Copies bytes of a segment without verifying them, if they are in memory. A read that begins where the last one
-    /// ended also buffers what follows.
+    /// Announces a read. If it begins where the last one ended, this buffers it with what follows, provided that those
+    /// bytes are in memory. The buffer grows with the run of adjacent values, so that a short run wastes little.
     /// </summary>
-    public bool TryReadResident(Segment segment, int offset, Span<byte> target)
+    public void ReadAheadIfSequential(Segment segment, int offset, int length)
     {
         var file = segment.File;
         var isSequential = _next == (file, offset);
-        _next = (file, offset + target.Length);
-        if (isSequential && target.Length <= ScanBytes / 2 && !IsBuffered(file, offset, target.Length))
+        _next = (file, offset + length);
+        _runStart = isSequential ? _runStart : offset;
+        if (isSequential && length <= ScanBytes / 2 && !IsBuffered(file, offset, length))
         {
-            var ahead = Borrow(Math.Min(ScanBytes, segment.Info.IndexOffset - offset));
+            var wanted = 2 * Math.Min(ScanBytes / 2, _next.Offset - _runStart);
+            var ahead = Borrow(Math.Min(wanted, segment.Info.IndexOffset - offset));
             _loaded = file.TryReadResident(offset, ahead) ? (file, offset, ahead.Length) : default;
         }
+    }
 
+    /// <summary>Copies bytes of a segment without verifying them, if they are in memory.</summary>
+    public bool TryReadResident(Segment segment, int offset, Span<byte> target)
+    {
+        var file = segment.File;
+        ReadAheadIfSequential(segment, offset, target.Length);
         if (!IsBuffered(file, offset, target.Length))
         {
             return file.TryReadResident(offset, target);

@@ -101,10 +101,11 @@ internal sealed unsafe class ValueReader : IDisposable
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public ReadOnlySpan<byte> ReadStored(Record* record)
     {
-        if (!_bypassesCache)
+        // A scan borrows the buffer only for a cached value, because that discards what it has read ahead.
+        if (!_bypassesCache && (!_segments!.IsForScan || _segments.Cache.Contains(record->Row)))
         {
             var copy = _files.Borrow(record->ValueLength);
-            if (_segments!.Cache.TryRead(record->Row, record->Checksum, copy))
+            if (_segments.Cache.TryRead(record->Row, record->Checksum, copy))
             {
                 return copy;
             }
@@ -124,6 +125,11 @@ internal sealed unsafe class ValueReader : IDisposable
     private ReadOnlySpan<byte> ReadFile(Record* record)
     {
         var (segment, offset) = _segments!.Locate(record->Row);
+        if (_segments.IsForScan && !_bypassesCache)
+        {
+            _files.ReadAheadIfSequential(segment, offset, record->ValueLength);
+        }
+
         var value = _files.Read(segment.File, offset, SegmentRow.Of(record));
         if (!_bypassesCache)
         {

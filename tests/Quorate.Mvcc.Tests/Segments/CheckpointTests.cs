@@ -331,6 +331,22 @@ public sealed class CheckpointTests
     }
 
     [Fact]
+    public void A_scan_reads_adjacent_values_together_but_never_returns_a_damaged_one()
+    {
+        using var store = Filled(keys: 1000, segmentBytes: 1 << 17);
+        using var scan = store.State.OpenView();
+        scan.UseForScan();
+        var (all, reads) = (new RangeQuery(KeyRange.FromKey, KeyRange.FromKey), _files.Reads);
+
+        var kvs = scan.Range(all).Kvs;
+
+        Assert.Equal(1000, kvs.Count(kv => kv.Value.Span.SequenceEqual(StoreDriver.Bytes(Value).Span)));
+        Assert.InRange(_files.Reads - reads, 1, 30);
+        _files.Files[0].Bytes[100 * Value.Length] ^= 1;
+        Assert.Throws<InvalidDataException>(() => scan.Range(all));
+    }
+
+    [Fact]
     public void Changes_are_read_ahead_but_a_damaged_value_is_never_copied()
     {
         using var store = Filled(keys: 1000, segmentBytes: 1 << 17);

@@ -11,6 +11,8 @@ internal sealed class MemoryRecordStore : IRecordStore
 
     public long BytesRead { get; private set; }
 
+    public int Reads { get; private set; }
+
     public bool IsResident { get; set; } = true;
 
     public ISegmentFile Create()
@@ -50,6 +52,7 @@ internal sealed class MemoryRecordStore : IRecordStore
             var count = Math.Min(rest.Length, target.Length);
             rest[..count].CopyTo(target);
             store.BytesRead += count;
+            store.Reads++;
             return count;
         }
 
