@@ -1,4 +1,4 @@
-"""A flipped byte in the files of a real member, as etcd's clients see it: found within a minute, named, healed."""
+"""A flipped byte in the files of a real member, as etcd's clients see it: found by the next scrub, named, healed."""
 
 import struct
 import time
@@ -19,7 +19,7 @@ def sealed(text):
 
 @pytest.fixture
 def cluster(tmp_path):
-    with Cluster(tmp_path, "quorate", "--snapshot-count=100") as started:
+    with Cluster(tmp_path, "quorate", "--snapshot-count=100", "--scrub-interval=10s") as started:
         client = started.leader().client()
         client.put("account", sealed(RIGHT))
         for number in range(120):
