@@ -77,11 +77,12 @@ def test_damaged_value_is_never_served_and_is_repaired_from_peers(cluster):
     def is_repaired():
         log = victim.log.read_text()
         served.add(read_account(victim))
-        return f"{segment.name} is damaged" in log and "Alarm disarmed" in log
+        return f"{segment.name} is damaged" in log and "Recovered 1 damaged value" in log
 
     until("repair", is_repaired)
     assert served == {sealed(RIGHT)}
-    until("end of the alarm", lambda: not list(victim.client().list_alarms()) and victim.is_healthy())
+    assert segment_with(victim, sealed(RIGHT)) != segment
+    until("health without an alarm", lambda: not list(victim.client().list_alarms()) and victim.is_healthy())
 
 
 @pytest.mark.parametrize("kind", ["root", "index", "log"])
