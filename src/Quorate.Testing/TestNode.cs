@@ -61,8 +61,6 @@ public sealed class TestNode
         {
             // Clean up the previous server, which is still set if the node was stopped through its own API.
             await ShutDownAsync(isGraceful: false);
-            _clientPort.Lend();
-            _peerPort.Lend();
             _server = await StartServerAsync(cancellationToken);
         }
     });
@@ -136,7 +134,5 @@ public sealed class TestNode
         }
 
         await server.StopAsync("the test cluster", isGraceful);
-        _clientPort.Reclaim();
-        _peerPort.Reclaim();
     }
 }

@@ -1,3 +1,4 @@
+using System.Net;
 using System.Net.Sockets;
 using Quorate.Client;
 using Quorate.Testing;
@@ -6,6 +7,9 @@ namespace Quorate.Extensions.Tests.Testing;
 
 public sealed class TestClusterTests
 {
+    // The size of the ephemeral range on Windows and macOS.
+    private const int EphemeralPorts = 16_384;
+
     private static readonly QuorateClientOptions Impatient = new()
     {
         CallTimeout = TimeSpan.FromMilliseconds(300),
@@ -53,6 +57,31 @@ public sealed class TestClusterTests
         Assert.Same(node, await cluster.WaitForLeaderAsync());
         Assert.Equal("1", await ReadAsync(cluster.Client, "a"));
         Assert.Equal("2", await ReadAsync(cluster.Client, "b"));
+    }
+
+    [Fact]
+    public async Task Ports_of_a_starting_node_are_not_given_to_other_sockets()
+    {
+        Action? whileStarting = null;
+        await using var cluster = await TestCluster.StartAsync(
+            1, new() { ConfigureNode = _ => whileStarting?.Invoke() });
+        var node = cluster.Nodes[0];
+        await node.StopAsync();
+        HashSet<int> given = [];
+        whileStarting = () => given.UnionWith(Enumerable.Range(0, EphemeralPorts).Select(static _ => BindAnyPort()));
+
+        await node.StartAsync();
+
+        Assert.NotEmpty(given);
+        Assert.DoesNotContain(node.Url.Port, given);
+        Assert.DoesNotContain(new Uri(node.PeerUrl).Port, given);
+
+        static int BindAnyPort()
+        {
+            using var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
+            socket.Bind(new IPEndPoint(IPAddress.Loopback, 0));
+            return ((IPEndPoint)socket.LocalEndPoint!).Port;
+        }
     }
 
     [Fact]
