@@ -89,6 +89,21 @@ public sealed class WalEndTests
     }
 
     [Fact]
+    public void One_later_file_is_enough_to_show_a_gap_in_the_log_of_an_earlier_release()
+    {
+        var disk = Write("write", hasCheckpoint: false, isEarlierRelease: true);
+        var lost = FileWith(disk, "new owner");
+        var later = FilesAfter(disk, lost);
+        Assert.NotEmpty(later);
+
+        disk.Replace(lost, null);
+        later[1..].ForEach(path => disk.Replace(path, null));
+        var report = disk.Salvage().Report;
+
+        Assert.Contains("may be lost", Assert.Single(report.Gaps), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void Gap_is_still_reported_after_a_startup_but_makes_no_key_uncertain()
     {
         var disk = Write("write", hasCheckpoint: false, isEarlierRelease: true);
@@ -109,7 +124,8 @@ public sealed class WalEndTests
         Assert.True(started.Salvage().Report.Intact);
     }
 
-    // A value that fits in no prepared file makes the WAL delete those, and create a larger one.
+    // A value that fits in no prepared file makes the WAL delete those, and create a larger one. The ids must stay
+    // consecutive, because they are all that shows a loss once an earlier release has written the slots.
     [Theory]
     [InlineData(LargeValueBytes)]
     [InlineData(10 * LargeValueBytes)]
@@ -117,6 +133,7 @@ public sealed class WalEndTests
     {
         var files = new MemoryFileSystem();
         var reports = new List<SalvageReport>();
+        var missingIds = new List<ulong>();
         var isRotating = false;
         var node = new StoppedNode(new FaultyDisk(files, SalvageBeforeChange), Root).Write(Put("owner", "old")).Seal();
 
@@ -125,14 +142,22 @@ public sealed class WalEndTests
 
         Assert.NotEmpty(reports);
         Assert.All(reports, static report => Assert.True(report is { Intact: true, Keys: 1, Uncertain: [] }));
+        Assert.Empty(missingIds);
 
         void SalvageBeforeChange(DiskCall call)
         {
             if (isRotating && call.Modifies)
             {
                 reports.Add(CopyOf(files).Salvage().Report);
+                missingIds.AddRange(MissingIds(files));
             }
         }
+    }
+
+    private static IEnumerable<ulong> MissingIds(MemoryFileSystem files)
+    {
+        var ids = files.List(Path.Join(Root, "wal")).Select(WalSegment.IdOf).OfType<ulong>().Order().ToList();
+        return ids.SkipLast(1).Select(static id => id + 1).Except(ids);
     }
 
     // The copy is not locked by the running node.
@@ -153,12 +178,14 @@ public sealed class WalEndTests
     private static string FileWith(DamagedDisk disk, string text) => disk.Paths.Single(
         path => Path.GetExtension(path) == ".wal" && disk.Read(path).AsSpan().IndexOf(Bytes(text)) >= 0);
 
-    private static void DeleteLaterFiles(DamagedDisk disk)
-    {
-        var last = FileWith(disk, "old owner");
-        disk.Paths.Where(path => Path.GetExtension(path) == ".wal" && string.CompareOrdinal(path, last) > 0).ToList()
-            .ForEach(path => disk.Replace(path, null));
-    }
+    private static List<string> FilesAfter(DamagedDisk disk, string file) =>
+    [
+        .. disk.Paths.Where(path => Path.GetExtension(path) == ".wal" && string.CompareOrdinal(path, file) > 0)
+            .Order(StringComparer.Ordinal),
+    ];
+
+    private static void DeleteLaterFiles(DamagedDisk disk) =>
+        FilesAfter(disk, FileWith(disk, "old owner")).ForEach(path => disk.Replace(path, null));
 
     private static DamagedDisk Write(string lastFrame, bool hasCheckpoint, bool isEarlierRelease)
     {
