@@ -39,6 +39,24 @@ public sealed class BackgroundFailureTests(OneNode node) : IClassFixture<OneNode
     }
 
     [Fact]
+    public async Task Watch_moves_to_a_new_stream_if_the_old_one_ends_during_a_blocked_write()
+    {
+        await using var client = NewClient(new BlockedFirstStream());
+
+        var watch = client.Watch.WatchAsync("k", new() { CreatedNotify = true });
+
+        Assert.Empty((await watch.FirstAsync().AsTask().WaitAsync(Wait.Limit)).Events);
+    }
+
+    [Fact]
+    public async Task Renewals_move_to_a_new_stream_if_the_old_one_ends_during_a_blocked_write()
+    {
+        await using var client = NewClient(new BlockedFirstStream());
+
+        await Eventually.IsRenewedAsync(await client.Lease.KeepNewAsync(TimeToLive));
+    }
+
+    [Fact]
     public async Task Overdue_renewal_still_counts_when_it_gets_a_response()
     {
         var (writes, resent) = (0, new TaskCompletionSource());
@@ -85,9 +103,10 @@ public sealed class BackgroundFailureTests(OneNode node) : IClassFixture<OneNode
         _log.Records.Any(one =>
             one.Level == LogLevel.Error && one.Message == $"The background task '{task}' failed unexpectedly.");
 
-    private QuorateClient NewClient(Func<string, Task> beforeWrite) => new(
-        node.Server.CallInvoker.Intercept(new WriteHook(beforeWrite)),
-        SecureNode.Patient("unused") with { LoggerFactory = _log });
+    private QuorateClient NewClient(Func<string, Task> beforeWrite) => NewClient(new WriteHook(beforeWrite));
+
+    private QuorateClient NewClient(Interceptor faults) => new(
+        node.Server.CallInvoker.Intercept(faults), SecureNode.Patient("unused") with { LoggerFactory = _log });
 
     // The hook can throw to fail the write, or return a task that delays the message's delivery.
     private sealed class WriteHook(Func<string, Task> beforeWrite) : Interceptor
