@@ -12,7 +12,7 @@ namespace Quorate.Checks;
 internal sealed class Standby : ICheck
 {
     private const string Prefix = "data/", Following = "following changes", Halted = "the standby keeps its keys";
-    private const int Keys = 3000;
+    private const int Keys = 3000, ParallelPuts = 100;
 
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(1);
 
@@ -111,6 +111,13 @@ internal sealed class Standby : ICheck
     private static async Task<long> ReadRevisionAsync(QuorateClient client) =>
         (await client.Kv.GetAsync(Prefix)).Header.Revision;
 
+    // After a wipe, the source has thousands of revisions to make up.
+    private static async Task<long> AdvanceAsync(QuorateClient source)
+    {
+        await Task.WhenAll(Enumerable.Range(0, ParallelPuts).Select(_ => source.Kv.PutAsync("other", "")));
+        return await ReadRevisionAsync(source);
+    }
+
     private Step[] Faults(QuorateClient source) =>
     [
         new("kill the mirror", () => RestartMirrorAsync(AwaitWritesAsync, "Resuming")),
@@ -146,8 +153,7 @@ internal sealed class Standby : ICheck
         if (isMirrorDown)
         {
             // The revision no longer shows the loss. After a wipe, neither does the history.
-            await Cluster.WaitAsync("later revision", Limit, async () =>
-                (await source.Kv.PutAsync("other", "")).Header.Revision > revision + 1);
+            await Cluster.WaitAsync("later revision", Limit, async () => await AdvanceAsync(source) > revision + 1);
             await (loss == StandbySource.Loss.Wipe
                 ? source.Kv.CompactAsync(await ReadRevisionAsync(source))
                 : Task.CompletedTask);
