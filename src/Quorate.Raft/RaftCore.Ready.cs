@@ -61,20 +61,22 @@ public sealed partial class RaftCore
 
     // Returns the last index that the leader should write to its disk now. Entries not yet sent to a voter can wait,
     // because they cannot commit until a follower has them. Each entry is written when it is first sent to a voter, so
-    // the leader's fsync overlaps with replication.
+    // the leader's fsync overlaps with replication. One that a probe has carried is written when it is acknowledged.
     private LogIndex LastToWrite(RoleState.Leader leader)
     {
         var sent = LogIndex.Zero;
+        var isAnyInFlight = false;
         foreach (var peer in leader.Peers.Peers)
         {
-            if (!peer.IsLearner && peer.Inflights.Count > 0)
+            if (!peer.IsLearner)
             {
                 sent = LogIndex.Max(sent, peer.Next.Previous);
+                isAnyInFlight |= peer.Inflights.Count > 0;
             }
         }
 
         // With no append in flight to a voter, there is no acknowledgement to wait for, so write everything.
-        return sent == LogIndex.Zero ? _log.LastIndex : sent;
+        return isAnyInFlight ? sent : _log.LastIndex;
     }
 
     // Puts one disk write in the next Ready, if there are new entries, a new term or vote, or a snapshot to install.

@@ -45,6 +45,21 @@ public sealed class SlowLinkTests
         Assert.Empty(Assert.Single(solo.Sent.OfType<Message.AppendRequest>()).Entries);
     }
 
+    [Fact]
+    public void Entry_that_a_probe_delivered_commits_while_the_other_follower_is_silent()
+    {
+        var solo = new Solo().LeadAndCommit().Step(Accepted(N3, 2, 2));
+        solo.Propose();
+        solo.Propose();
+        Assert.Equal(new LogIndex(3), solo.Persist().Status.Persisted);
+
+        solo.Do(core => core.PeerUnreachable(N2));
+        Assert.Equal(Id(4, 2), solo.Sent.OfType<Message.AppendRequest>().Last().Entries[^1].Id);
+        solo.Step(Accepted(N2, 2, 4)).Persist();
+
+        Assert.Equal(new LogIndex(4), solo.Status.Commit);
+    }
+
     [Theory]
     [InlineData(29, false)]
     [InlineData(30, true)]
