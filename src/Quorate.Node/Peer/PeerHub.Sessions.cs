@@ -457,11 +457,12 @@ public sealed partial class PeerHub
 
         var isLoss = wasLinked && !link.IsUp;
         var isAtRecordedUrl = link.Info?.PeerUrls.Contains(session.Url) is true;
+        var isWithLastProcess = session.Hello is { } hello && !link.IsOtherProcess(hello);
         if (isLoss)
         {
             link.HasSilentProcess = session.SilentTicks >= _options.SuccessionTicks;
         }
-        else if (isAtRecordedUrl && !session.IsUnanswered)
+        else if (isAtRecordedUrl && !session.IsUnanswered && !isWithLastProcess)
         {
             link.HasSilentProcess = false;
         }

@@ -95,8 +95,8 @@ internal sealed class PeerLink(NodeId id, PeerOutput output, RedialTimer redial,
     public bool MayReportExit { get; set; }
 
     /// <summary>
-    /// Whether the process that was connected last may be paused: it fell silent, and since then the member's address
-    /// has done nothing but accept connections.
+    /// Whether the process that was connected last may be paused: it fell silent, and since then no dial has shown that
+    /// it has left the member's address.
     /// </summary>
     public bool HasSilentProcess { get; set; }
 
