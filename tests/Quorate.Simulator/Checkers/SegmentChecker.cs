@@ -26,7 +26,8 @@ internal sealed class SegmentChecker(SimCluster cluster)
     /// </summary>
     public void RequireNoLeak(IReadOnlyList<SimNode> members)
     {
-        var untilUs = cluster.Events.Now + WatchGraceUs + (20 * cluster.Plan.ElectionTimeoutUs);
+        var allowedUs = WatchGraceUs + (20 * cluster.Plan.ElectionTimeoutUs);
+        var untilUs = cluster.Events.Now + allowedUs;
         foreach (var node in members)
         {
             // After an I/O error, unused segment files remain until the next checkpoint, so request one.
@@ -42,10 +43,19 @@ internal sealed class SegmentChecker(SimCluster cluster)
                     throw new CheckerException("Segments", $"node {node.Number} {mismatch}");
                 }
 
+                // Automatic compaction may still be catching up, and each of its steps starts a new grace period.
+                var compacted = CompactRevisionOf(node);
                 cluster.RunFor(cluster.Plan.ElectionTimeoutUs);
+                if (CompactRevisionOf(node) != compacted)
+                {
+                    untilUs = cluster.Events.Now + allowedUs;
+                }
             }
         }
     }
+
+    private static Revision? CompactRevisionOf(SimNode node) =>
+        node.Member?.Machine.Board.CurrentOrNull?.CompactRevision;
 
     private static string? FindMismatch(SimNode node) => !node.IsUp ? "is down" : node.Inspect(() =>
     {
