@@ -159,6 +159,32 @@ public sealed class PeerHubSuccessionTests
     }
 
     [Fact]
+    public void Copy_does_not_displace_a_process_that_pauses_again_during_a_handshake()
+    {
+        var (one, original) = PauseProcessAtRecordedAddress();
+        var copy = Process(boot: 11, one, "http://copy:2380");
+        _network.Tick(2000, one, copy);
+
+        // Deliver the original's Hello, to which the peer responds, but not the Accept that follows it.
+        var (dialer, listener) = _network.Connections.Last(connection => connection.Dialer.Remote == original.Url);
+        _network.IsSlow = true;
+        _network.Resume(original.Url);
+        for (var bytes = 0; bytes < 1000 && dialer.Sends == 1; bytes++)
+        {
+            listener.Deliver(1);
+            _network.Run();
+        }
+
+        Assert.Equal(2, dialer.Sends);
+        _network.IsSlow = false;
+        _network.Pause(original.Url);
+        _network.Tick(2000, one, copy);
+
+        Assert.Empty(copy.News);
+        Assert.Contains("seems to be paused", copy.Hub.FindAway().Single().Message);
+    }
+
+    [Fact]
     public void Process_to_which_the_address_has_moved_replaces_a_paused_one()
     {
         var (one, _) = PauseProcessAtRecordedAddress();
