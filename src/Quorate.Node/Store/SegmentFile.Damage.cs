@@ -29,6 +29,18 @@ internal sealed partial class SegmentFile
     /// <inheritdoc/>
     public byte[]? FindCopy(int offset) => Faults?.Find(offset)?.Copy;
 
+    /// <summary>Serves reads of a damaged value from a verified copy that an offline tool has found.</summary>
+    public void UseCopy(int offset, ValueId id, byte[] copy)
+    {
+        var value = new DamagedValue(id, $"a value of revision {id.Revision}");
+        value.Become(RepairState.Recovered, copy);
+
+        // The tool has verified the whole file, so the limit on values that are recorded before a scan does not apply.
+        var faults = EnsureFaults();
+        faults.BeginScan();
+        faults.AddValue(offset, value);
+    }
+
     /// <inheritdoc/>
     public bool IsLost(int offset, ValueId value)
     {

@@ -46,11 +46,11 @@ internal sealed class DamagedDisk(IFileSystem original) : FaultyDisk(new Overlay
         }
     }
 
-    /// <summary>Overwrites every copy of a text in the files with this extension.</summary>
-    public DamagedDisk Erase(string extension, string text, bool wholePage = false)
+    /// <summary>Overwrites every copy of a text in the files whose paths have this ending.</summary>
+    public DamagedDisk Erase(string ending, string text, bool wholePage = false)
     {
         var copies = 0;
-        foreach (var path in Paths.Where(path => Path.GetExtension(path) == extension).ToList())
+        foreach (var path in Paths.Where(path => path.EndsWith(ending, StringComparison.Ordinal)).ToList())
         {
             var bytes = Read(path);
             for (int at; (at = bytes.AsSpan().IndexOf(StoppedNode.Bytes(text))) >= 0; copies++)

@@ -27,6 +27,21 @@ public sealed class SalvageTests
         Assert.Equal((1, 0), (report.Damage.Count, report.Lost.Count));
     }
 
+    [Fact]
+    public void Values_that_are_damaged_in_different_checkpoints_are_all_salvaged()
+    {
+        _node.Write(Put("a", "precious"), Put("b", "priceless"), Put("c", new string('x', 3000))).Checkpoint();
+        _node.Write(Put("c", "1"), new CompactCommand()).Checkpoint(isOnlyCopy: false, rewrites: true).Stop();
+        var copies = _disk.Paths.Where(static path => Path.GetExtension(path) == ".seg")
+            .Where(path => _disk.Read(path).AsSpan().IndexOf("precious"u8) >= 0).ToList();
+        Assert.Equal(2, copies.Count);
+
+        var (report, history) = _disk.Erase(copies[0], "precious").Erase(copies[1], "priceless").Salvage();
+
+        Assert.Equal(["a=precious", "b=priceless", "c=1"], Current(history));
+        Assert.Equal((2, 0), (report.Damage.Count, report.Lost.Count));
+    }
+
     [Theory]
     [InlineData(CompareRelation.Equal, "precious", "b=2 c=1", "")]
     [InlineData(CompareRelation.Equal, "other", "b=1 c=1", "")]

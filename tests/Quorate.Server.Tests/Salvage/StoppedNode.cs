@@ -64,15 +64,20 @@ internal sealed class StoppedNode : IApplySink
 
     /// <summary>Takes a checkpoint.</summary>
     /// <param name="isOnlyCopy">Whether to delete all checkpoints and log segments older than this checkpoint.</param>
-    public StoppedNode Checkpoint(bool isOnlyCopy = true)
+    /// <param name="rewrites">Whether to rewrite the segments that hold compacted versions.</param>
+    public StoppedNode Checkpoint(bool isOnlyCopy = true, bool rewrites = false)
     {
+        while (rewrites && _machine.CompactStep(1 << 20))
+        {
+        }
+
         // Only whole log segments can be deleted, so write filler entries until a new segment starts.
         for (var frame = 0; isOnlyCopy && frame < Log.SegmentBytes / 4096; frame++)
         {
             Write(new FeatureLevelCommand(1));
         }
 
-        using var checkpoint = _machine.BeginCheckpoint(rewrites: false);
+        using var checkpoint = _machine.BeginCheckpoint(rewrites);
         while (checkpoint.Root is null)
         {
             checkpoint.Step(1 << 20);

@@ -17,6 +17,7 @@ internal sealed class DirectorySalvage
     private readonly StateMachineOptions _options;
     private readonly List<ulong> _segments;
     private readonly EntryId _newest;
+    private readonly RewrittenValues _rewritten;
 
     // The readable snapshots, newest first. Root lists a snapshot's segment files. It is null for a snapshot from
     // before directory format 4, which holds the whole state in one file.
@@ -44,6 +45,8 @@ internal sealed class DirectorySalvage
         _segments = [.. names.Select(SnapshotFormat.SegmentIdOf).OfType<ulong>().Distinct()];
         var snapshots = names.Select(SnapshotFormat.LastOf).OfType<EntryId>().Reverse().ToList();
         snapshots.ForEach(last => source.Files.Check(() => ReadSnapshot(last)));
+        _rewritten = new RewrittenValues(
+            source, store.Segments, [.. _snapshots.Select(static snapshot => snapshot.Root).OfType<CheckpointRoot>()]);
 
         // As at startup, an unreadable snapshot does not matter if the log continues an older one.
         var readable = _snapshots.FirstOrDefault().Last;
@@ -184,7 +187,7 @@ internal sealed class DirectorySalvage
         }
     }
 
-    private SalvageLoader LoaderOf(SalvagedState state) => new(_source, state.Machine, state.Losses);
+    private SalvageLoader LoaderOf(SalvagedState state) => new(_source, state.Machine, state.Losses, _rewritten);
 
     private void Fill(SalvagedState state, EntryId last, CheckpointRoot? root)
     {

@@ -5,7 +5,8 @@ using Quorate.Storage;
 namespace Quorate.Node;
 
 /// <summary>Fills an empty state machine from segment files that may be damaged. The values stay on disk.</summary>
-internal sealed class SalvageLoader(SalvageSource source, StateMachine machine, SalvageLosses losses)
+internal sealed class SalvageLoader(
+    SalvageSource source, StateMachine machine, SalvageLosses losses, RewrittenValues rewritten)
 {
     // If salvaged keys refer to a lease that was lost, the lease is recreated with this TTL so that the keys still
     // expire. A restore at an earlier revision does the same.
@@ -115,6 +116,7 @@ internal sealed class SalvageLoader(SalvageSource source, StateMachine machine, 
     private void Add(SegmentSalvage segment, VersionId before)
     {
         var offsets = new List<int>();
+        var copies = new List<(int Offset, ValueId Value, byte[] Bytes)>();
         var firstRow = _rows + 1;
         var firstRevision = 0L;
         foreach (var place in segment.Rows)
@@ -134,7 +136,16 @@ internal sealed class SalvageLoader(SalvageSource source, StateMachine machine, 
                 _rows++;
                 machine.Table.Add(row, _rows);
                 offsets.Add(place.ValueOffset);
-                if (!place.IsIntact)
+                if (place.IsIntact)
+                {
+                    continue;
+                }
+
+                if (rewritten.FindCopy(ValueId.Of(row)) is { } copy)
+                {
+                    copies.Add((place.ValueOffset, ValueId.Of(row), copy));
+                }
+                else
                 {
                     losses.AddDamaged(id);
                 }
@@ -143,7 +154,8 @@ internal sealed class SalvageLoader(SalvageSource source, StateMachine machine, 
 
         if (offsets.Count > 0)
         {
-            var file = machine.Options.Store!.Open(segment.Info);
+            var file = (SegmentFile)machine.Options.Store!.Open(segment.Info);
+            copies.ForEach(copy => file.UseCopy(copy.Offset, copy.Value, copy.Bytes));
             _loaded.Add(new Segment(file, segment.Info, firstRevision, firstRow, Rows: null, [.. offsets]));
         }
     }
