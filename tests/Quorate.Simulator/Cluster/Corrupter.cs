@@ -20,9 +20,11 @@ internal sealed class Corrupter(SimCluster cluster, SimRandom random)
     // message that reports such an alarm may still be in flight.
     private readonly HashSet<(SimNode By, Alarm Alarm)> _named = [];
     private SimNode? _victim;
-    private long _compacted;
     private bool _isFound;
     private bool _isDamageFound;
+
+    /// <summary>The highest compact revision that any member has had.</summary>
+    public long CompactedRevision { get; private set; }
 
     /// <summary>Schedules the first corruption, if the seed enables this fault.</summary>
     public void Begin()
@@ -51,7 +53,7 @@ internal sealed class Corrupter(SimCluster cluster, SimRandom random)
             _named.UnionWith(view.Alarms.Alarms.Select(alarm => (node, alarm)));
         }
 
-        _compacted = Math.Max(_compacted, member.Machine.CompactRevision.Value);
+        CompactedRevision = Math.Max(CompactedRevision, member.Machine.CompactRevision.Value);
         if (member.Corruption is not { } finding)
         {
             return;
@@ -59,8 +61,8 @@ internal sealed class Corrupter(SimCluster cluster, SimRandom random)
 
         // SpreadDamage leaves an intact copy of each version, but a compaction beyond this member's revision can remove
         // one that its next entry needs.
-        if (node.IsRottedSegmentIn(finding)
-            && (!cluster.Plan.Has(FaultKind.SeveralDamaged) || _compacted > member.Machine.CurrentRevision.Value))
+        var isCompactedAhead = CompactedRevision > member.Machine.CurrentRevision.Value;
+        if (node.IsRottedSegmentIn(finding) && (!cluster.Plan.Has(FaultKind.SeveralDamaged) || isCompactedAhead))
         {
             _isDamageFound = true;
             return;

@@ -232,10 +232,20 @@ internal sealed class SimCluster : IDisposable
             _logLoss.End();
             Corrupter.RequireEnd();
             var core = _faults.Heal();
-            _segments.RequireRepair(core);
-            Transactions.RequireEnd(core);
-            _locks.RequireProgress(core);
-            RequireLiveness(core);
+            try
+            {
+                _segments.RequireRepair(core);
+                Transactions.RequireEnd(core);
+                _locks.RequireProgress(core);
+                RequireLiveness(core);
+            }
+            catch (CheckerException failure) when (failure.Checker == "Liveness" && _damage.HasStoppedQuorum())
+            {
+                // The cluster cannot recover by itself, but what it has done so far must still be correct.
+                History.Judge();
+                return;
+            }
+
             _regions.RequireProgress(MembersAmong(core));
             Services?.RequireService(MembersAmong(core));
             HistoryClients?.RequireRecovery(core);

@@ -1,4 +1,6 @@
 using System.Buffers.Binary;
+using Quorate.Mvcc;
+using Quorate.Node;
 using Quorate.Raft;
 using Quorate.Storage;
 
@@ -133,6 +135,19 @@ internal sealed partial class SimNode
         _cluster.Table.Count(kind);
         _rotted.UnionWith(Disk.RottedFiles());
         _isDamaged = true;
+    }
+
+    // A segment with a damaged index is rewritten even if it has lost values, so the new file inherits that damage.
+    private void NoteCopiedRot()
+    {
+        var probe = new StoreProbe(Member!);
+        var copiesLostValues = probe.Store.Segments.Damaged.Any(file => HasRotted(file.Path)
+            && file.Damage == SegmentDamage.Index
+            && file.Values.Any(static value => value.State == RepairState.Lost));
+        if (copiesLostValues)
+        {
+            _rotted.Add($"{probe.Folder}/{SnapshotFormat.SegmentNameOf(probe.Store.Segments.NextId - 1)}");
+        }
     }
 
     private void LoseSlot(SimInode slots)

@@ -102,6 +102,11 @@ internal sealed partial class SimNode
     {
         if (PhaseOf(call) is { } phase)
         {
+            if (phase == StorePhase.Rewrite)
+            {
+                NoteCopiedRot();
+            }
+
             _cluster.Traps.BeforeCall(this, phase);
         }
     }

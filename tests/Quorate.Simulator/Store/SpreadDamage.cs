@@ -63,6 +63,27 @@ internal sealed class SpreadDamage(SimCluster cluster, SimRandom random)
         RequireRepairExcept(lost);
     }
 
+    /// <summary>
+    /// Whether the cluster must be salvaged; see the limitations in docs/raft/corruption.md. Compaction can remove the
+    /// last intact copy of a value that an unapplied entry needs. A single member then copies a peer's state, but that
+    /// takes a quorum without it.
+    /// </summary>
+    public bool HasStoppedQuorum()
+    {
+        if (!cluster.Plan.Has(FaultKind.SeveralDamaged) || !cluster.Nodes.TrueForAll(static node => node.IsUp))
+        {
+            return false;
+        }
+
+        var intact = cluster.Nodes.SelectMany(ListValues).Where(static value => value.IsIntact)
+            .Select(static value => value.Id).ToHashSet();
+        var compacted = cluster.Corrupter.CompactedRevision;
+        var stopped = cluster.Nodes.Count(node => new StoreProbe(node.Member!) is { IsApplyBlocked: true } probe
+            && probe.Store.Segments.Damaged.SelectMany(static file => file.Values).Any(value =>
+                value.State == RepairState.Lost && value.Id.Revision < compacted && !intact.Contains(value.Id)));
+        return 2 * stopped >= cluster.Nodes.Count;
+    }
+
     private static bool TryCheckpoint(SimNode node)
     {
         var (probe, machine) = (new StoreProbe(node.Member!), node.Member!.Machine);

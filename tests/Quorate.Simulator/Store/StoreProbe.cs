@@ -23,6 +23,8 @@ internal readonly struct StoreProbe(Member member)
 
     public bool IsInstalling => InstallerOf(Apply) is not null;
 
+    public bool IsApplyBlocked => GroupOf(member).State.IsApplyBlocked;
+
     public bool IsThrottling => DriverOf(Apply).IsThrottling;
 
     /// <summary>Whether the snapshot sender has used up its rate limit for this tick.</summary>
