@@ -141,9 +141,9 @@ internal sealed partial class SimNode
     private void NoteCopiedRot()
     {
         var probe = new StoreProbe(Member!);
-        var copiesLostValues = probe.Store.Segments.Damaged.Any(file => HasRotted(file.Path)
-            && file.Damage == SegmentDamage.Index
-            && file.Values.Any(static value => value.State == RepairState.Lost));
+        var copiesLostValues = probe.Checkpoint is { ReplacedBytes: > 0 }
+            && probe.Store.Segments.Damaged.Any(file => HasRotted(file.Path) && file.Damage == SegmentDamage.Index
+                && file.Values.Any(static value => value.State == RepairState.Lost));
         if (copiesLostValues)
         {
             _rotted.Add($"{probe.Folder}/{SnapshotFormat.SegmentNameOf(probe.Store.Segments.NextId - 1)}");

@@ -102,7 +102,7 @@ internal sealed partial class SimNode
     {
         if (PhaseOf(call) is { } phase)
         {
-            if (phase == StorePhase.Rewrite)
+            if (phase is StorePhase.Rewrite or StorePhase.Receive)
             {
                 NoteCopiedRot();
             }

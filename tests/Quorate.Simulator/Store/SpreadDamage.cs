@@ -80,7 +80,7 @@ internal sealed class SpreadDamage(SimCluster cluster, SimRandom random)
         var compacted = cluster.Corrupter.CompactedRevision;
         var stopped = cluster.Nodes.Count(node => new StoreProbe(node.Member!) is { IsApplyBlocked: true } probe
             && probe.Store.Segments.Damaged.SelectMany(static file => file.Values).Any(value =>
-                value.State == RepairState.Lost && value.Id.Revision < compacted && !intact.Contains(value.Id)));
+                value.IsMissing && value.Id.Revision < compacted && !intact.Contains(value.Id)));
         return 2 * stopped >= cluster.Nodes.Count;
     }
 
