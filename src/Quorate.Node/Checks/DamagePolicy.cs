@@ -40,11 +40,11 @@ internal sealed class DamagePolicy(GroupContext context, CoreView core, ValueRep
             return damage;
         }
 
-        // A leader with missing values cannot send a snapshot. If it cannot stop either, it transfers leadership when a
-        // peer may need one, because that peer's hashes do not match.
+        // A leader with missing values cannot send a snapshot. If it cannot stop either, it transfers leadership,
+        // because the other members may need one before they can form a quorum without it.
         var mayTransfer =
             _dispensableRounds == 0 && core.Leader == context.Self && context.Clock.Now >= _nextTransferTick;
-        if (!mayTransfer || cluster.All.All(vitals => cluster.HasMatchingHashes(vitals.Member)))
+        if (!mayTransfer)
         {
             return null;
         }

@@ -30,7 +30,7 @@ internal sealed class ValueRepairer(
     private const int RetryDoublingsMax = 5;
 
     private IEnumerator<bool>? _pass;
-    private (long Findings, int Links, bool IsApplyBlocked, HistoryFloors Floors) _conditions;
+    private (long Findings, int Links, DamagedValue? Awaited, HistoryFloors Floors) _conditions;
     private long _retryTick;
     private int _retries;
     private int _logged;
@@ -120,8 +120,7 @@ internal sealed class ValueRepairer(
             return false;
         }
 
-        var conditions =
-            (segments.DamageChanges, ListPeers().Count(link.IsUp), state.IsApplyBlocked, state.Root.Floors);
+        var conditions = (segments.DamageChanges, ListPeers().Count(link.IsUp), FindAwaited(), state.Root.Floors);
         if (conditions != _conditions)
         {
             _conditions = conditions;
@@ -131,6 +130,11 @@ internal sealed class ValueRepairer(
 
         return context.Clock.Now >= _retryTick;
     }
+
+    // Returns the damaged value that apply is waiting for, if any.
+    private DamagedValue? FindAwaited() => state.ApplyBlocker is { } damage
+        ? segments.Damaged.FirstOrDefault(file => file.Path == damage.Path)?.Find((int)damage.Offset)
+        : null;
 
     private NodeId[] ListPeers()
     {
@@ -258,9 +262,10 @@ internal sealed class ValueRepairer(
         // A peer of an old release cannot send single values, so a full copy is needed however far apply advances.
         var hasOldPeer = ListPeers().Any(peer => link.FeatureLevelOf(peer) is > 0 and < ValueMessage.Level);
         Volatile.Write(ref _fullCopyUntilIndex, hasOldPeer ? ulong.MaxValue : state.Root.Applied.Index);
+        var awaited = FindAwaited();
         foreach (var search in searches.Where(static search => search.Value.IsMissing))
         {
-            search.Value.NeedsFullCopy = hasOldPeer || (search.IsCompactedOnPeer && state.IsApplyBlocked);
+            search.Value.NeedsFullCopy = hasOldPeer || (search.IsCompactedOnPeer && search.Value == awaited);
             RecordNotFound(file, search);
         }
 

@@ -1,4 +1,5 @@
 using Quorate.Mvcc;
+using Quorate.Storage;
 
 namespace Quorate.Node;
 
@@ -10,16 +11,19 @@ internal sealed class StateInUse(StateMachine machine) : IDisposable
 {
     private static readonly Revision FirstRevision = new(1);
     private StateMachine _machine = machine;
-    private volatile bool _isStuck;
+    private volatile DamageException? _applyBlocker;
     private volatile bool _isMemoryLow;
     private volatile bool _isMemoryExceeded;
     private int _reclaimWaiters;
 
     /// <summary>Whether apply is waiting, because the next entry needs a value that is damaged.</summary>
-    public bool IsApplyBlocked
+    public bool IsApplyBlocked => _applyBlocker is not null;
+
+    /// <summary>Locates the damaged value that apply is waiting for; null if it is not waiting.</summary>
+    public DamageException? ApplyBlocker
     {
-        get => _isStuck;
-        set => _isStuck = value;
+        get => _applyBlocker;
+        set => _applyBlocker = value;
     }
 
     /// <summary>

@@ -409,7 +409,7 @@ internal sealed class ApplyLoop : IApplySink, IDisposable
         records.RemoveRange(0, applied.Count);
         batch.Range = new EntryRange(next, batch.Range.Last);
         _stalled = batch;
-        _state.IsApplyBlocked = true;
+        _state.ApplyBlocker = damage;
         return applied;
     }
 
@@ -513,7 +513,7 @@ internal sealed class ApplyLoop : IApplySink, IDisposable
     {
         if (batch == _stalled)
         {
-            (_stalled, _state.IsApplyBlocked) = (null, false);
+            (_stalled, _state.ApplyBlocker) = (null, null);
         }
 
         Interlocked.Add(ref _queuedBytes, -batch.Bytes);

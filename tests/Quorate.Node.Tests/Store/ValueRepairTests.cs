@@ -126,6 +126,35 @@ public sealed class ValueRepairTests
     }
 
     [Fact]
+    public void Leader_that_needs_a_snapshot_hands_over_so_that_a_damaged_follower_can_get_one_first()
+    {
+        using var cluster = Filled(3, snapshotCount: 20);
+        var (leader, laggard) = (cluster.Leader, cluster.Follower);
+        var intact = cluster.Others(leader).Single(node => node != laggard);
+        Damage(laggard, key: 3);
+        laggard.Stop();
+        Fill(cluster, keys: 120);
+        Run(cluster, PutOf(200));
+        Run(cluster, new CompactCommand());
+        cluster.Tick(300);
+
+        Damage(leader, key: 200);
+        leader.IsBackgroundPaused = true;
+        intact.Propose(CommandCodec.ToBytes(KeepValue with { Key = PutOf(200).Key }));
+        intact.Propose(CommandCodec.ToBytes(new CompactCommand()));
+        cluster.Tick(20);
+        laggard.Start();
+        Assert.Throws<DamageException>(() => Get(laggard, 3));
+        leader.IsBackgroundPaused = false;
+
+        cluster.Until(() => leader.StepsTaken > 0, Minute);
+        cluster.Until(() => cluster.Running.All(node => node.Host.Status.Alarms.Count == 0));
+        cluster.UntilSettled();
+        Assert.All(cluster.Running, node => Assert.Equal(ValueOf(200), Get(node, 200)));
+        AssertHasAll(laggard);
+    }
+
+    [Fact]
     public void Repair_falls_back_to_a_snapshot_if_the_peers_run_an_older_release()
     {
         using var cluster = TestCluster.OfList(3);
