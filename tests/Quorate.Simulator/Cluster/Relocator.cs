@@ -1,3 +1,5 @@
+using Quorate.Raft;
+
 namespace Quorate.Simulator;
 
 /// <summary>
@@ -32,9 +34,10 @@ internal sealed class Relocator(SimCluster cluster, SimRandom random)
 
     private void Move()
     {
-        // Wait until every machine has bootstrapped. A move changes the initial member list, and a machine that
-        // bootstrapped from the new list would form a different cluster.
-        if (!cluster.Nodes.TrueForAll(static node => node.HasDirectory))
+        // A move changes the initial member list. A machine without a directory, or with one that has never been used,
+        // would bootstrap from the new list and form a different cluster, which the checkers do not observe.
+        var isInUse = cluster.Checker.Committed > LogIndex.Zero;
+        if (!isInUse || !cluster.Nodes.TrueForAll(static node => node.HasDirectory))
         {
             return;
         }
