@@ -71,6 +71,13 @@ internal sealed class Comparison(Side etcd, Side quorate, Findings findings)
             _seen.Compacted = compact.Revision;
         }
 
+        // Proclaiming at revision 0 creates a key that no call has been granted. Quorate rewrites such a key when a
+        // call takes it over and etcd does not (docs/reference/locks.md), so the revisions would then differ.
+        if (request is ProclaimRequest { Leader: { Rev: 0 } leader })
+        {
+            await AskAsync(new UnlockRequest { Key = leader.Key }, watchers, holders);
+        }
+
         if (_seen.SomebodyWaits)
         {
             await holders.SettleAsync();

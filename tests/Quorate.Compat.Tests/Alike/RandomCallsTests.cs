@@ -48,6 +48,7 @@ public sealed class RandomCallsTests(LoneMembers pair, ITestOutputHelper output)
         var findings = new Findings();
         for (var seed = seeds.First; seed <= seeds.Last && findings.Differences.Count == 0; seed++)
         {
+            output.WriteLine(Seeds.Replay(seed));
             using var etcd = new Side("etcd", pair.EtcdUrls[0], Seeds.SpeaksJson(seed));
             using var quorate = new Side("quorate", pair.QuorateUrls[0], Seeds.SpeaksJson(seed));
             await new Comparison(etcd, quorate, findings).RunAsync(seed, Seeds.Calls);
