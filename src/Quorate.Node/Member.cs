@@ -120,6 +120,9 @@ public sealed partial class Member : IDisposable
     /// <inheritdoc cref="IHostedMember.HasLostFiles"/>
     internal bool HasLostFiles => _process.Files.Missing is not null;
 
+    /// <inheritdoc cref="StateInUse.IsApplyBlocked"/>
+    internal bool IsApplyBlocked => _group.State.IsApplyBlocked;
+
     /// <inheritdoc cref="IHostedMember.ReplayPercent"/>
     internal int? ReplayPercent
     {

@@ -49,12 +49,14 @@ internal sealed class DamagePolicy(GroupContext context, CoreView core, ValueRep
             return null;
         }
 
-        // A member is intact if its hashes match the others' and it has no missing values.
-        var successor = Array.FindIndex(voters, voter => voter != context.Self && cluster.IsIntact(voter));
-        if (successor >= 0)
+        // A voter that lags may need a snapshot before it can take over, so choose the one that has applied the most.
+        var successor = cluster.All
+            .Where(peer => peer.Member != context.Self && voters.Contains(peer.Member) && cluster.IsIntact(peer.Member))
+            .MaxBy(static peer => peer.Applied);
+        if (successor is not null)
         {
             _nextTransferTick = context.Clock.Now + (TransferElections * context.Options.ElectionTicks);
-            context.Inbox.Post(new NodeInput.TransferWanted(voters[successor]));
+            context.Inbox.Post(new NodeInput.TransferWanted(successor.Member));
         }
 
         return null;

@@ -106,6 +106,9 @@ public interface IHostedMember
     /// <inheritdoc cref="PeerHub.FindRemoteEnds"/>
     internal IReadOnlyList<string> PeerRemoteEnds => [];
 
+    /// <inheritdoc cref="StateInUse.IsApplyBlocked"/>
+    internal bool IsApplyBlocked => false;
+
     /// <summary>The startup replay's progress through the committed log, in percent; null once it is done.</summary>
     internal int? ReplayPercent => null;
 

@@ -147,6 +147,9 @@ public sealed partial class NodeHost
     bool IHostedMember.HasLostFiles => _member.HasLostFiles;
 
     /// <inheritdoc/>
+    bool IHostedMember.IsApplyBlocked => _member.IsApplyBlocked;
+
+    /// <inheritdoc/>
     int? IHostedMember.ReplayPercent
     {
         get

@@ -154,6 +154,36 @@ public sealed class ValueRepairTests
         AssertHasAll(laggard);
     }
 
+    [Theory]
+    [InlineData(0, 1)]
+    [InlineData(1, 0)]
+    public void Damaged_leader_hands_over_to_the_voter_that_has_caught_up(int laggardAt, int successorAt)
+    {
+        using var cluster = Filled(5, snapshotCount: 20);
+        var leader = cluster.Leader;
+        var followers = cluster.Others(leader).ToArray();
+        var (laggard, successor) = (followers[laggardAt], followers[successorAt]);
+        laggard.Stop();
+        Fill(cluster, keys: 120);
+        Run(cluster, PutOf(200));
+        Run(cluster, new CompactCommand());
+        cluster.Tick(300);
+
+        Damage(leader, key: 200);
+        leader.IsBackgroundPaused = true;
+        successor.Propose(CommandCodec.ToBytes(KeepValue with { Key = PutOf(200).Key }));
+        successor.Propose(CommandCodec.ToBytes(new CompactCommand()));
+        cluster.Tick(20);
+        Assert.True(((IHostedMember)leader.Host).IsApplyBlocked);
+        Array.ForEach(followers[2..], static node => node.Stop());
+        laggard.Start();
+        cluster.Tick(300);
+        leader.IsBackgroundPaused = false;
+
+        cluster.Until(() => laggard.Holds("key200"), Minute);
+        Assert.Same(successor, cluster.Leader);
+    }
+
     [Fact]
     public void Repair_falls_back_to_a_snapshot_if_the_peers_run_an_older_release()
     {
