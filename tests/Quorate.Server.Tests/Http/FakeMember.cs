@@ -68,6 +68,8 @@ internal sealed class FakeMember : IHostedMember, IDisposable
 
     public int? ReplayPercent { get; set; }
 
+    public bool IsApplyBlocked { get; set; }
+
     public CatchUp CatchUp { get; set; }
 
     public uint FeatureLevel { get; init; }

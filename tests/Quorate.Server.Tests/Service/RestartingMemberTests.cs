@@ -89,6 +89,17 @@ public sealed class RestartingMemberTests
         Assert.Contains("[-]linearizable_read failed: replaying the log (42%)\n", ready.Text, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task Member_whose_replay_waits_for_a_damaged_value_says_so()
+    {
+        await using var api = await ApiUnderTest.StartAsync();
+        (api.Member.ReplayPercent, api.Member.IsApplyBlocked) = (42, true);
+
+        var ready = await api.GetAsync("/readyz");
+
+        Assert.Contains("the log (42%), waiting for a damaged value\n", ready.Text, StringComparison.Ordinal);
+    }
+
     private static CallOptions Options() =>
         new(Deadline.After(TimeProvider.System, TimeSpan.FromSeconds(5)), Caller.Node);
 }

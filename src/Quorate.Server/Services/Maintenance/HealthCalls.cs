@@ -15,7 +15,12 @@ internal sealed class HealthCalls(
     public bool HasElected => member.Status.Raft.HardState.Term > BootstrapTerm;
 
     /// <summary>The progress of the log replay after startup; null once it is complete.</summary>
-    public string? Replay => member.ReplayPercent is { } percent ? $"replaying the log ({percent}%)" : null;
+    public string? Replay => member.ReplayPercent switch
+    {
+        null => null,
+        var percent when member.IsApplyBlocked => $"replaying the log ({percent}%), waiting for a damaged value",
+        var percent => $"replaying the log ({percent}%)",
+    };
 
     /// <summary>Returns this member's first health problem, or null if it is healthy.</summary>
     /// <param name="localOnly">Checks only for corruption and lack of space, which needs no quorum.</param>
