@@ -53,7 +53,7 @@ internal sealed class Regions(SimCluster cluster, SimRandom random)
         }
 
         Begin();
-        var leader = members.FirstOrDefault(static node => node.Member?.Core.Role.Role == RaftRole.Leader);
+        var leader = members.FirstOrDefault(Leads);
         leader?.Kill(withPower: random.Chance(0.5));
         cluster.RunFor(random.Between(0, 3 * cluster.Plan.ElectionTimeoutUs));
         leader?.Start();
@@ -61,11 +61,12 @@ internal sealed class Regions(SimCluster cluster, SimRandom random)
         var book = cluster.Operations;
         Require(members, "write", (client, node) => book.DrawPut(random, client, node, cluster.Events.Now));
         var term = members[0].Member!.Core.Term;
+        var mayHandOver = members.Any(node => Leads(node) && PriorityOf(node) < members.Max(PriorityOf));
         Require(members, "read", (client, node) => book.DrawReadOfAll(client, node, cluster.Events.Now));
         var lease = Require(
             [members[0]], "grant", (client, node) => book.DrawGrant(client, node, cluster.Events.Now, LeaseSeconds));
         Require(members, "renewal", (client, node) => book.DrawRenewal(client, node, cluster.Events.Now, lease.Lease));
-        if (members.Any(node => node.Member!.Core.Term != term))
+        if (!mayHandOver && members.Any(node => node.Member!.Core.Term != term))
         {
             throw new CheckerException("Liveness", $"distant members lost the leader of term {term} without a fault");
         }
@@ -73,6 +74,10 @@ internal sealed class Regions(SimCluster cluster, SimRandom random)
         End();
         cluster.RunFor(cluster.Plan.ElectionTimeoutUs);
     }
+
+    private static bool Leads(SimNode node) => node.Member?.Core.Role.Role == RaftRole.Leader;
+
+    private int PriorityOf(SimNode node) => cluster.OptionsOf(node.Number).LeaderPriority;
 
     // Repeats an operation at each member until it is done there, because small queues reject some attempts. Returns
     // the one that the first member has done.
