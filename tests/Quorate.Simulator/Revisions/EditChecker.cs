@@ -9,8 +9,8 @@ namespace Quorate.Simulator;
 
 /// <summary>
 /// Checks the result of an edit: a revert, copy or move of keys. The expected result is computed from the keys just
-/// before the edit was applied. An undo of a whole revision and a narrowed retry (see <see cref="EditAttempts"/>) read
-/// only the keys that they write or copy, which must not change. Their result is computed from the keys as planned.
+/// before the edit was applied. An undo and a narrowed retry (see <see cref="EditAttempts"/>) read only the keys that
+/// they write or copy, which must not change. Their result is computed from the keys as planned.
 /// </summary>
 internal static class EditChecker
 {
@@ -18,7 +18,7 @@ internal static class EditChecker
     {
         var isWritten = result.Revision > 0;
         var before = state[!isWritten ? result.At.Value
-            : result.IsNarrowed || result.IsReplayed || edit.Reads is [] ? state[result.Revision].Base
+            : result.IsNarrowed || result.IsReplayed || edit is KeyEdit.Undo ? state[result.Revision].Base
             : result.Revision - 1];
         var (keys, what) = (before.Keys, $"the {edit.Label} at revision {result.At}");
         Require(
@@ -58,7 +58,7 @@ internal static class EditChecker
     /// Checks that the error for a revert, copy or move is justified by the model's state. If the store's revision has
     /// advanced since the request was sent, any error is accepted except an unjustified <c>Compacted</c>.
     /// </summary>
-    public static void CheckRejection(RevisionState state, KeyEdit edit, Failure error, long sentAt)
+    public static void CheckRejection(RevisionState state, KeyEdit edit, Failure error, RevisionState sent)
     {
         var (keys, now) = (KeysOf(edit).ToList(), state.Current);
         var floor = edit.Reads is [{ RangeEnd.IsEmpty: true }] ? state.Floors[keys[0]].Max : state.CompactRevision;
@@ -66,7 +66,11 @@ internal static class EditChecker
         {
             (KeyEdit.Revert revert, FailureCode.Compacted) => revert.To.Revision < floor,
             (KeyEdit.Undo undo, FailureCode.Compacted) => undo.Revision <= floor,
-            _ when sentAt < state.Revision => true,
+            _ when sent.Revision < state.Revision => true,
+
+            // A purge creates no revision, but changes what a previewed revert or undo can restore.
+            (KeyEdit.Revert or KeyEdit.Undo, FailureCode.Conflict)
+                when keys.Exists(key => state.Floors[key].PurgedAt > sent.Floors[key].PurgedAt) => true,
             (KeyEdit.Copy, FailureCode.NotFound) => keys.TrueForAll(key => now[key] is null),
             (KeyEdit.Copy copy, FailureCode.Conflict) => !copy.Overwrites
                 && keys.Exists(key => now[key] is not null && now[DestinationOf(copy, key)] is not null),

@@ -134,7 +134,7 @@ internal sealed class HistoryClients(SimCluster cluster, int count, SimRandom ra
     {
         var (edits, options) = (server.Services.Edits, DrawOptions(server, caller) with { RequestId = Bytes(editor) });
         var isStamped = server.Host.Member.Machine.FeatureLevel >= Stamp.FirstLevel;
-        var sentAt = State.Revision;
+        var sent = State;
         EditResult? preview = null;
         if (random.Chance(0.3)
             && (await edits.RunAsync(edit, isDryRun: true, default, options)).TryGet(out preview, out _))
@@ -146,7 +146,7 @@ internal sealed class HistoryClients(SimCluster cluster, int count, SimRandom ra
         var outcome = await edits.RunAsync(edit, isDryRun: false, preview?.Preview, options);
         if (!outcome.TryGet(out var result, out var error))
         {
-            EditChecker.CheckRejection(State, edit, error, sentAt);
+            EditChecker.CheckRejection(State, edit, error, sent);
             cluster.Table.Count(FaultKind.EditRejected);
             return error;
         }
