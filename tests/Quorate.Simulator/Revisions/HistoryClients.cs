@@ -15,6 +15,11 @@ namespace Quorate.Simulator;
 internal sealed class HistoryClients(SimCluster cluster, int count, SimRandom random)
 {
     private const string Editor = "editor-";
+
+    // These differ by over 30 days. A shorter step from one wrong time to another counts as idle time, and prevents
+    // the correction (docs/format/stamps.md).
+    private static readonly int[] ErrorDays = [3, 40, 100, 250, 400];
+
     private readonly SimServer?[] _servers = new SimServer[cluster.Plan.Machines];
     private readonly int _wrongMachine = random.Below(cluster.Plan.Machines);
     private TimeSpan _clockError;
@@ -34,7 +39,7 @@ internal sealed class HistoryClients(SimCluster cluster, int count, SimRandom ra
             // Set a clock back only once every member has a timestamped revision. Until then, a member trusts the
             // earlier of two clocks that disagree, which would be the wrong clock here.
             var sign = cluster.Nodes.TrueForAll(HasStamps) ? random.Pick([1, -1]) : 1;
-            SetClockError(TimeSpan.FromDays(_clockError == TimeSpan.Zero ? sign * random.Between(3, 400) : 0));
+            SetClockError(TimeSpan.FromDays(_clockError == TimeSpan.Zero ? sign * random.Pick(ErrorDays) : 0));
         });
     }
 
