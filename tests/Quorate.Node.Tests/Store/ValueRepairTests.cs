@@ -132,17 +132,7 @@ public sealed class ValueRepairTests
         var (leader, laggard) = (cluster.Leader, cluster.Follower);
         var intact = cluster.Others(leader).Single(node => node != laggard);
         Damage(laggard, key: 3);
-        laggard.Stop();
-        Fill(cluster, keys: 120);
-        Run(cluster, PutOf(200));
-        Run(cluster, new CompactCommand());
-        cluster.Tick(300);
-
-        Damage(leader, key: 200);
-        leader.IsBackgroundPaused = true;
-        intact.Propose(CommandCodec.ToBytes(KeepValue with { Key = PutOf(200).Key }));
-        intact.Propose(CommandCodec.ToBytes(new CompactCommand()));
-        cluster.Tick(20);
+        BlockLeaderOnCompactedValue(cluster, laggard, intact);
         laggard.Start();
         Assert.Throws<DamageException>(() => Get(laggard, 3));
         leader.IsBackgroundPaused = false;
@@ -163,17 +153,7 @@ public sealed class ValueRepairTests
         var leader = cluster.Leader;
         var followers = cluster.Others(leader).ToArray();
         var (laggard, successor) = (followers[laggardAt], followers[successorAt]);
-        laggard.Stop();
-        Fill(cluster, keys: 120);
-        Run(cluster, PutOf(200));
-        Run(cluster, new CompactCommand());
-        cluster.Tick(300);
-
-        Damage(leader, key: 200);
-        leader.IsBackgroundPaused = true;
-        successor.Propose(CommandCodec.ToBytes(KeepValue with { Key = PutOf(200).Key }));
-        successor.Propose(CommandCodec.ToBytes(new CompactCommand()));
-        cluster.Tick(20);
+        BlockLeaderOnCompactedValue(cluster, laggard, successor);
         Assert.True(((IHostedMember)leader.Host).IsApplyBlocked);
         Array.ForEach(followers[2..], static node => node.Stop());
         laggard.Start();
@@ -332,6 +312,24 @@ public sealed class ValueRepairTests
         Fill(cluster, Keys);
         cluster.Tick(300);
         return cluster;
+    }
+
+    // Stops the laggard until it needs a snapshot. Then blocks the leader's apply on a damaged value that the others
+    // have compacted. The leader's background work stays paused.
+    private static void BlockLeaderOnCompactedValue(TestCluster cluster, TestNode laggard, TestNode proposer)
+    {
+        var leader = cluster.Leader;
+        laggard.Stop();
+        Fill(cluster, keys: 120);
+        Run(cluster, PutOf(200));
+        Run(cluster, new CompactCommand());
+        cluster.Tick(300);
+
+        Damage(leader, key: 200);
+        leader.IsBackgroundPaused = true;
+        proposer.Propose(CommandCodec.ToBytes(KeepValue with { Key = PutOf(200).Key }));
+        proposer.Propose(CommandCodec.ToBytes(new CompactCommand()));
+        cluster.Tick(20);
     }
 
     private static TestNode Restart(TestNode node, FullDisk? disk = null)
