@@ -5,6 +5,7 @@ namespace Quorate.EndToEnd.Tests.Tours;
 /// <summary>
 /// Runs the commands of a docs/tours page in their own Linux namespaces, isolated from the host's network. There, all
 /// ports are free and the commands can add and remove IP addresses. The content of /etc/hosts comes from the page.
+/// The script is the first process of its PID namespace, so every other process ends with it.
 /// </summary>
 [SupportedOSPlatform("linux")]
 internal sealed class TourRun : IDisposable
@@ -44,7 +45,7 @@ internal sealed class TourRun : IDisposable
             exec bash '{PathOf("script")}' 3>'{PathOf("reached")}' >'{PathOf("output")}' 2>&1
             """);
         using var process = new ChildProcess(
-            ["unshare", .. Needs.UnshareFlags!, "--kill-child", "--fork", PathOf("enter")]);
+            ["unshare", .. Needs.UnshareFlags!, "--pid", "--mount-proc", "--kill-child", "--fork", PathOf("enter")]);
         var code = await process.AwaitExitAsync(Limit);
         Reached = await File.ReadAllLinesAsync(PathOf("reached"));
         Output = await File.ReadAllTextAsync(PathOf("output"));
@@ -56,7 +57,7 @@ internal sealed class TourRun : IDisposable
 
         return code;
 
-        static bool IsTranscript(string file) => Path.GetExtension(file) is not (".keys" or ".pid");
+        static bool IsTranscript(string file) => Path.GetExtension(file) != ".keys";
     }
 
     public void Dispose() => _folder.Dispose();

@@ -40,6 +40,22 @@ public sealed class TourRunTests
         Assert.Equal(["6", "7", "12", "14", TourScript.Done], run.Reached);
     }
 
+    [FactNeeding(Needs.Namespaces, "ip", "flock", "setsid")]
+    public async Task Process_in_another_session_ends_with_the_page()
+    {
+        using var folder = new TempFolder();
+        var (lockFile, started) = (Path.Combine(folder, "lock"), Path.Combine(folder, "started"));
+
+        var (code, run) = await RunAsync(
+            "```sh", $"mkfifo '{started}'",
+            $"setsid --fork flock '{lockFile}' sh -c 'echo >\"$0\"; exec sleep 60' '{started}'", $"cat '{started}'",
+            $"! flock --nonblock '{lockFile}' true", "```");
+
+        Assert.True(code == 0, run.Output);
+        using var next = new ChildProcess(["flock", "--nonblock", lockFile, "true"]);
+        Assert.Equal(0, await next.AwaitExitAsync(TimeSpan.FromMinutes(1)));
+    }
+
     [Theory]
     [InlineData("no command", "text")]
     [InlineData("line 1: a block is marked", "```", "echo", "```")]

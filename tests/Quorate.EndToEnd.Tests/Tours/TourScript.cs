@@ -10,17 +10,10 @@ internal static class TourScript
     /// <summary>The marker reported after the last command.</summary>
     public const string Done = "done";
 
-    // Background jobs are stopped when the script exits.
     private const string Head = """
         set -uo pipefail
         at() { printf '%s\n' "$1" >&3; }
         failed() { printf 'line %s: %s\n' "$1" "$2" >&2; exit 1; }
-        end() {
-          end_windows
-          for pid in $(jobs -p); do kill -KILL "$pid" 2>/dev/null; done
-          wait 2>/dev/null
-        }
-        trap end EXIT
 
         """;
 

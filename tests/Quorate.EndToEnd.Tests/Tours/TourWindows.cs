@@ -21,8 +21,8 @@ internal static class TourWindows
     public const string Room = "TOUR_WINDOWS";
 
     /// <summary>
-    /// Shell functions that start an interactive program (<c>open_window NAME PROGRAM</c>), send it a line (<c>type_at
-    /// NAME LINE</c>) and stop all such programs (<c>end_windows</c>).
+    /// Shell functions that start an interactive program (<c>open_window NAME PROGRAM</c>) and send it a line
+    /// (<c>type_at NAME LINE</c>).
     /// </summary>
     public const string Functions = """
         nl=$'\n'
@@ -67,7 +67,7 @@ internal static class TourWindows
         }
 
         open_window() {
-          local file=$TOUR_WINDOWS/$1 begin="echo \$\$ >'$TOUR_WINDOWS/$1.pid'; exec $2" fd
+          local file=$TOUR_WINDOWS/$1 begin="exec $2" fd
           [ ! -e "$file" ] || { mv "$file" "$file.${pids[$1]}"; rm "$file.keys"; }
           mkfifo "$file.keys"
           shown[$1]=0
@@ -92,13 +92,6 @@ internal static class TourWindows
             printf '%s\n%s\n' "$2" "$known" >&"${keys[$1]}"
             await_answer "$1" ''
           fi
-        }
-
-        end_windows() {
-          local file
-          for file in "$TOUR_WINDOWS"/*.pid; do
-            [ ! -e "$file" ] || kill -KILL "$(cat "$file")" 2>/dev/null
-          done
         }
 
         """;
