@@ -93,6 +93,11 @@ internal sealed partial class ClusterChecker(int machines, int electionTicks, Hi
     /// <summary>The machine that runs or last ran this member; null if there is none.</summary>
     public int? LastMachineOf(NodeId id) => _nodeOf.TryGetValue(id.Value, out var node) ? node : null;
 
+    /// <summary>The machines that led a term and the next one, if a transfer of leadership began the latter.</summary>
+    public (int From, int To)? FindTransfer(ulong term) =>
+        _leaders.TryGetValue(term, out var from) && _leaders.TryGetValue(term + 1, out var to)
+        && _campaigns.GetValueOrDefault((term + 1, _idOf[to.Node].Value)).IsTransfer ? (from.Node, to.Node) : null;
+
     public DurableLog DiskOf(int node) => _disks[node];
 
     /// <summary>Whether a machine has recovered all entries that its disk lost.</summary>

@@ -60,15 +60,18 @@ internal sealed class Regions(SimCluster cluster, SimRandom random)
 
         var book = cluster.Operations;
         Require(members, "write", (client, node) => book.DrawPut(random, client, node, cluster.Events.Now));
-        var term = members[0].Member!.Core.Term;
-        var mayHandOver = members.Any(node => Leads(node) && PriorityOf(node) < members.Max(PriorityOf));
+        var term = TermOf(members[0]);
         Require(members, "read", (client, node) => book.DrawReadOfAll(client, node, cluster.Events.Now));
         var lease = Require(
             [members[0]], "grant", (client, node) => book.DrawGrant(client, node, cluster.Events.Now, LeaseSeconds));
         Require(members, "renewal", (client, node) => book.DrawRenewal(client, node, cluster.Events.Now, lease.Lease));
-        if (!mayHandOver && members.Any(node => node.Member!.Core.Term != term))
+        for (var lastTerm = members.Max(TermOf); term < lastTerm; term++)
         {
-            throw new CheckerException("Liveness", $"distant members lost the leader of term {term} without a fault");
+            if (!EndedForHigherPriority(term))
+            {
+                throw new CheckerException(
+                    "Liveness", $"distant members lost the leader of term {term} without a fault");
+            }
         }
 
         End();
@@ -77,7 +80,11 @@ internal sealed class Regions(SimCluster cluster, SimRandom random)
 
     private static bool Leads(SimNode node) => node.Member?.Core.Role.Role == RaftRole.Leader;
 
-    private int PriorityOf(SimNode node) => cluster.OptionsOf(node.Number).LeaderPriority;
+    private static ulong TermOf(SimNode node) => node.Member!.Core.Term.Value;
+
+    private bool EndedForHigherPriority(ulong term) =>
+        cluster.Checker.FindTransfer(term) is var (from, to)
+        && cluster.OptionsOf(to).LeaderPriority > cluster.OptionsOf(from).LeaderPriority;
 
     // Repeats an operation at each member until it is done there, because small queues reject some attempts. Returns
     // the one that the first member has done.
