@@ -15,10 +15,7 @@ namespace Quorate.Simulator;
 internal sealed class HistoryClients(SimCluster cluster, int count, SimRandom random)
 {
     private const string Editor = "editor-";
-
-    // These differ by over 30 days. A shorter step from one wrong time to another counts as idle time, and prevents
-    // the correction (docs/format/stamps.md).
-    private static readonly int[] ErrorDays = [3, 40, 100, 250, 400];
+    private const long MinuteMs = 60_000, DayMs = 86_400_000, IdleMsMax = 30 * DayMs;
 
     private readonly SimServer?[] _servers = new SimServer[cluster.Plan.Machines];
     private readonly int _wrongMachine = random.Below(cluster.Plan.Machines);
@@ -39,7 +36,7 @@ internal sealed class HistoryClients(SimCluster cluster, int count, SimRandom ra
             // Set a clock back only once every member has a timestamped revision. Until then, a member trusts the
             // earlier of two clocks that disagree, which would be the wrong clock here.
             var sign = cluster.Nodes.TrueForAll(HasStamps) ? random.Pick([1, -1]) : 1;
-            SetClockError(TimeSpan.FromDays(_clockError == TimeSpan.Zero ? sign * random.Pick(ErrorDays) : 0));
+            SetClockError(TimeSpan.FromDays(_clockError == TimeSpan.Zero ? sign * random.Between(3, 400) : 0));
         });
     }
 
@@ -55,13 +52,14 @@ internal sealed class HistoryClients(SimCluster cluster, int count, SimRandom ra
         cluster.RunFor(4_000_000);
         foreach (var server in members.Select(node => _servers[node.Number]!))
         {
-            var (revision, sentMs) = (State.Revision, Checker.RealMs);
+            var (revision, sentMs, lastMs) = (State.Revision, Checker.RealMs, State.Current.Stamp.UnixMs);
             server.Executor.Start(() => WriteAsync(server, new PutCommand(Bytes("unlimited"), Bytes("v"))));
             cluster.RunUntil(
                 () => State.LastChange("unlimited", State.Revision) > revision, 20 * cluster.Plan.ElectionTimeoutUs,
                 "write at every member");
             var offMs = State.Current.Stamp.UnixMs - sentMs;
-            Require(Math.Abs(offMs) < 1000, $"all clocks are right, but a new stamp is {offMs} ms off");
+            var isDelayed = State.Current.Stamp.UnixMs == lastMs && HasJumpThatLooksIdle();
+            Require(Math.Abs(offMs) < 1000 || isDelayed, $"all clocks are right, but a new stamp is {offMs} ms off");
         }
 
         var editors = State.Revisions.Select(static one => one.Stamp.Author)
@@ -70,6 +68,15 @@ internal sealed class HistoryClients(SimCluster cluster, int count, SimRandom ra
     }
 
     private static bool HasStamps(SimNode node) => node.IsUp && node.Member!.Machine.Board.Current.LastStampMs > 0;
+
+    // Whether stamps that were already ahead have jumped by up to 30 more days. That delays their correction, and they
+    // stand still until then (docs/format/stamps.md).
+    private bool HasJumpThatLooksIdle()
+    {
+        var future = State.Revisions.Select(static one => one.Stamp.UnixMs)
+            .Where(unixMs => unixMs > Checker.RealMs + DayMs).ToList();
+        return future.Zip(future.Skip(1)).Any(static pair => pair.Second - pair.First is > MinuteMs and <= IdleMsMax);
+    }
 
     private void Repeat(long meanUs, Action action) => cluster.Events.After(1 + random.Exponential(meanUs), () =>
     {
