@@ -18,6 +18,7 @@ internal sealed class Administrator(SimCluster cluster, SimRandom random)
     ];
 
     private const int FlurrySteps = 12;
+    private const int ReplacementTimeouts = 200;
     private readonly DiskLoss _loss = new(cluster, random.Fork("disk loss"));
     private FaultKind[] _deeds = [];
     private int _names;
@@ -80,6 +81,25 @@ internal sealed class Administrator(SimCluster cluster, SimRandom random)
         }
 
         return _last is { IsDone: true };
+    }
+
+    /// <summary>Discards a member's data, and replaces it with a new member on the same machine.</summary>
+    public void Replace(SimNode machine)
+    {
+        var (lost, others) = (machine.Member!.Self, cluster.Nodes.FindAll(node => node != machine));
+        machine.Reset(isAlone: false);
+        _last = null;
+        cluster.RunUntil(IsReplaced, ReplacementTimeouts * cluster.Plan.ElectionTimeoutUs, "replacement of a member");
+
+        bool IsReplaced()
+        {
+            if (_last is not { IsCompleted: false } && !cluster.Checker.IsRemoved(lost))
+            {
+                _last = Ask(random.Pick(others), new MemberChange.Replace(lost, DrawName(), [machine.Url]));
+            }
+
+            return machine.Member is { } member && cluster.Checker.CommittedConfig.IsVoter(member.Self);
+        }
     }
 
     private void ScheduleNext()

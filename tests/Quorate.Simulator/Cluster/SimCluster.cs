@@ -232,16 +232,9 @@ internal sealed class SimCluster : IDisposable
             _logLoss.End();
             Corrupter.RequireEnd();
             var core = _faults.Heal();
-            try
+            if (!TryRecover(core))
             {
-                _segments.RequireRepair(core);
-                Transactions.RequireEnd(core);
-                _locks.RequireProgress(core);
-                RequireLiveness(core);
-            }
-            catch (CheckerException failure) when (failure.Checker == "Liveness" && _damage.HasStoppedQuorum())
-            {
-                // The cluster cannot recover by itself, but what it has done so far must still be correct.
+                // No member has the data to continue, but what the cluster has done so far must still be correct.
                 History.Judge();
                 return;
             }
@@ -439,6 +432,30 @@ internal sealed class SimCluster : IDisposable
             }
 
             RunFor(Math.Min(TickUs, until - Events.Now));
+        }
+    }
+
+    // Follows the troubleshooting guide if damage has blocked a quorum. Returns false if it has blocked every member.
+    private bool TryRecover(IReadOnlyList<SimNode> core)
+    {
+        try
+        {
+            _segments.RequireRepair(core);
+            Transactions.RequireEnd(core);
+            _locks.RequireProgress(core);
+            RequireLiveness(core);
+            return true;
+        }
+        catch (CheckerException failure)
+            when (failure.Checker == "Liveness" && _damage.FindStuckMembers() is [var first, ..] stuck)
+        {
+            if (stuck.Count == Nodes.Count)
+            {
+                return false;
+            }
+
+            _administrator.Replace(first);
+            return TryRecover(core);
         }
     }
 

@@ -64,24 +64,24 @@ internal sealed class SpreadDamage(SimCluster cluster, SimRandom random)
     }
 
     /// <summary>
-    /// Whether the cluster must be salvaged; see the limitations in docs/raft/corruption.md. Compaction can remove the
-    /// last intact copy of a value that an unapplied entry needs. A single member then copies a peer's state, but that
-    /// takes a quorum without it.
+    /// Returns the members that are blocked until an operator steps in; see the limitations in docs/raft/corruption.md.
+    /// Compaction can remove the last intact copy of a value that an unapplied entry needs. The blocked member then
+    /// copies a peer's state, but that takes a quorum of members that are not blocked.
     /// </summary>
-    public bool HasStoppedQuorum()
+    public List<SimNode> FindStuckMembers()
     {
         if (!cluster.Plan.Has(FaultKind.SeveralDamaged) || !cluster.Nodes.TrueForAll(static node => node.IsUp))
         {
-            return false;
+            return [];
         }
 
         var intact = cluster.Nodes.SelectMany(ListValues).Where(static value => value.IsIntact)
             .Select(static value => value.Id).ToHashSet();
         var compacted = cluster.Corrupter.CompactedRevision;
-        var stopped = cluster.Nodes.Count(node => new StoreProbe(node.Member!) is { IsApplyBlocked: true } probe
+        var blocked = cluster.Nodes.FindAll(node => new StoreProbe(node.Member!) is { IsApplyBlocked: true } probe
             && probe.Store.Segments.Damaged.SelectMany(static file => file.Values).Any(value =>
                 value.IsMissing && value.Id.Revision < compacted && !intact.Contains(value.Id)));
-        return 2 * stopped >= cluster.Nodes.Count;
+        return 2 * blocked.Count >= cluster.Nodes.Count ? blocked : [];
     }
 
     private static bool TryCheckpoint(SimNode node)
