@@ -1,3 +1,4 @@
+using Quorate.Mvcc;
 using Quorate.Raft;
 
 namespace Quorate.Simulator;
@@ -62,9 +63,7 @@ internal sealed class Regions(SimCluster cluster, SimRandom random)
         Require(members, "write", (client, node) => book.DrawPut(random, client, node, cluster.Events.Now));
         var term = TermOf(members[0]);
         Require(members, "read", (client, node) => book.DrawReadOfAll(client, node, cluster.Events.Now));
-        var lease = Require(
-            [members[0]], "grant", (client, node) => book.DrawGrant(client, node, cluster.Events.Now, LeaseSeconds));
-        Require(members, "renewal", (client, node) => book.DrawRenewal(client, node, cluster.Events.Now, lease.Lease));
+        RequireLeases(members);
         for (var lastTerm = members.Max(TermOf); term < lastTerm; term++)
         {
             if (!EndedForHigherPriority(term))
@@ -85,6 +84,21 @@ internal sealed class Regions(SimCluster cluster, SimRandom random)
     private bool EndedForHigherPriority(ulong term) =>
         cluster.Checker.FindTransfer(term) is var (from, to)
         && cluster.OptionsOf(to).LeaderPriority > cluster.OptionsOf(from).LeaderPriority;
+
+    private void RequireLeases(IReadOnlyList<SimNode> members)
+    {
+        // A new cluster enables leases only once its leader is connected to every member at the same time.
+        var isAnyCutOff = members.Count < cluster.Plan.Voters;
+        if (isAnyCutOff && members[0].Member!.Machine.FeatureLevel < LeaseTable.Empty.Level)
+        {
+            return;
+        }
+
+        var book = cluster.Operations;
+        var lease = Require(
+            [members[0]], "grant", (client, node) => book.DrawGrant(client, node, cluster.Events.Now, LeaseSeconds));
+        Require(members, "renewal", (client, node) => book.DrawRenewal(client, node, cluster.Events.Now, lease.Lease));
+    }
 
     // Repeats an operation at each member until it is done there, because small queues reject some attempts. Returns
     // the one that the first member has done.
