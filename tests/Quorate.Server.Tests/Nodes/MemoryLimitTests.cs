@@ -149,6 +149,20 @@ public sealed class MemoryLimitTests(MemoryLimitTests.SmallNode node) : IClassFi
     }
 
     [Fact]
+    public async Task Get_copies_no_value_while_memory_is_exhausted()
+    {
+        using var other = new MemoryAccount(Budget);
+        other.Add(MemoryUse.Data, Budget.DataLimit);
+        using var account = new MemoryAccount(Budget);
+        var deadline = Deadline.After(TimeProvider.System, TimeSpan.FromMinutes(1));
+        var options = new Services.CallOptions(deadline, Caller.Node) { Memory = new MemoryReservation(account) };
+
+        var found = (await node.Node.Server.Services.Kv.GetAsync(One.Key.ToByteArray(), options, copies: 3)).Value;
+
+        Assert.Equal((0, 3L << 20), (found.Kv.Value.Length, found.NeededBytes));
+    }
+
+    [Fact]
     public async Task Requests_over_the_memory_budget_are_rejected_and_not_applied()
     {
         await node.WaitUntilIdleAsync();

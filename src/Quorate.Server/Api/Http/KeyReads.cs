@@ -27,11 +27,8 @@ internal sealed class KeyReads(
         }
 
         var outcome = await GetAsync(key, query, options);
-        if (options.Memory is { } memory && BytesFor(outcome) is var needed && !memory.TryReserve(needed))
+        while (options.Memory is { } memory && NeededBytesOf(outcome) is > 0 and var needed)
         {
-            // The response does not fit in the memory budget yet. Drop the value, wait for memory, and read it again.
-            outcome = default;
-            memory.Resize(0);
             outcome = await memory.ReserveAsync(needed, http.RequestAborted)
                 ? await GetAsync(key, query, options with { Unsent = null })
                 : memory.Reject();
@@ -48,10 +45,10 @@ internal sealed class KeyReads(
     }
 
     private ValueTask<Outcome<Found>> GetAsync(byte[] key, KeyQuery query, CallOptions options) =>
-        query.At is { } at ? history.GetAsync(key, at, options) : kv.GetAsync(key, options);
+        query.At is { } at ? history.GetAsync(key, at, options) : kv.GetAsync(key, options, RangeBody.Copies);
 
-    private static long BytesFor(in Outcome<Found> outcome) =>
-        outcome.TryGet(out var found, out _) ? RangeBody.Copies * (long)found.Kv.Value.Length : 0;
+    private static long NeededBytesOf(in Outcome<Found> outcome) =>
+        outcome.TryGet(out var found, out _) ? found.NeededBytes : 0;
 
     private Task SendAsync(HttpContext http, byte[] key, KeyQuery query, in Found found)
     {

@@ -2,8 +2,8 @@ using Quorate.Mvcc;
 
 namespace Quorate.Server.Services;
 
-/// <summary>Copies the current version of one key.</summary>
-internal readonly struct KeyRead(byte[] key) : IRead<Found>
+/// <summary>Reserves memory for <c>copies</c> of a key's current value, and copies that version.</summary>
+internal readonly struct KeyRead(byte[] key, int copies) : IRead<Found>
 {
     /// <inheritdoc/>
     public static bool ReportsAge => true;
@@ -18,31 +18,22 @@ internal readonly struct KeyRead(byte[] key) : IRead<Found>
     /// <inheritdoc/>
     public ValueTask<Outcome<Found>> RunAsync(ReadContext context)
     {
-        // Fast path for a value that is in memory. A cold value may have to be read from disk.
-        if (ResidentGet.TryCopy(context.View, key, out var kv, out var miss))
+        // Only a small value in memory is copied before the reservation. Large copies that are dropped for lack of
+        // memory would fill the heap.
+        var isCopied = ResidentGet.TryCopy(context.View, key, out var kv, out var miss);
+        var length = isCopied ? kv?.Value.Length : context.View.History.Latest(key)?.ValueLength;
+        var needed = (long)copies * length.GetValueOrDefault();
+        if (context.Options.Memory?.TryReserve(needed) == false)
+        {
+            return new(new Found { NeededBytes = needed });
+        }
+
+        if (isCopied)
         {
             return new(new Found(kv.HasValue, kv.GetValueOrDefault(), context.At));
         }
 
-        if (miss == ResidentGet.Miss.Cold || context.View.IsCold(new RangeQuery(key)))
-        {
-            return RunColdAsync(context);
-        }
-
-        return CopyAsync(context, isCold: false);
-    }
-
-    // Reserves memory before reading the value from disk. Disk threads can copy values faster than responses are built,
-    // so the copies would otherwise pile up.
-    private async ValueTask<Outcome<Found>> RunColdAsync(ReadContext context)
-    {
-        var length = context.View.History.Latest(key)?.ValueLength ?? 0;
-        if (await context.Values.ReserveAsync(length, context.Options) is { } rejection)
-        {
-            return rejection;
-        }
-
-        return await CopyAsync(context, isCold: true);
+        return CopyAsync(context, miss == ResidentGet.Miss.Cold || context.View.IsCold(new RangeQuery(key)));
     }
 
     private ValueTask<Outcome<Found>> CopyAsync(ReadContext context, bool isCold) => context.Values.RunAsync(
@@ -54,4 +45,8 @@ internal readonly struct KeyRead(byte[] key) : IRead<Found>
 /// <param name="Exists">Whether the key exists.</param>
 /// <param name="Kv">Its current version, if it exists.</param>
 /// <param name="At">The position of the read in the store's history.</param>
-internal readonly record struct Found(bool Exists, KeyValue Kv, ReadPoint At);
+internal readonly record struct Found(bool Exists, KeyValue Kv, ReadPoint At)
+{
+    /// <summary>If positive, nothing was read. The caller must reserve this much memory, and read again.</summary>
+    public long NeededBytes { get; init; }
+}

@@ -90,9 +90,9 @@ internal sealed class KvCalls(
     public ValueTask<Outcome<ReadView>> ViewAsync(Privilege needed, CallOptions options) =>
         reads.OpenAsync(needed, options);
 
-    /// <summary>Reads one key.</summary>
-    public ValueTask<Outcome<Found>> GetAsync(byte[] key, CallOptions options) =>
-        reads.ReadAsync<KeyRead, Found>(new(key), options);
+    /// <summary>Reads one key, if the call's memory has space for this many copies of its value.</summary>
+    public ValueTask<Outcome<Found>> GetAsync(byte[] key, CallOptions options, int copies = 1) =>
+        reads.ReadAsync<KeyRead, Found>(new(key, copies), options);
 
     /// <summary>Starts a range read that returns its keys in batches; see <see cref="RangeReading.Start"/>.</summary>
     public ValueTask<Outcome<RangeReading>> RangeAsync(RangeQuery query, CallOptions options, bool isPinned = false) =>
