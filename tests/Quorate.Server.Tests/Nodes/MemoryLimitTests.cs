@@ -162,6 +162,29 @@ public sealed class MemoryLimitTests(MemoryLimitTests.SmallNode node) : IClassFi
         Assert.Equal((0, 3L << 20), (found.Kv.Value.Length, found.NeededBytes));
     }
 
+    // Otherwise such reads could fill the budget, and wait for each other until they time out.
+    [Fact]
+    public async Task Get_holds_no_memory_while_it_waits_again_for_a_value_that_has_grown()
+    {
+        const int mib = 1 << 20;
+        await PutAsync("growing", mib / 2);
+        await node.WaitUntilIdleAsync();
+        using var other = new MemoryAccount(Budget);
+        other.Add(MemoryUse.Data, Budget.DataLimit);
+        var get = node.Node.GetAsync("/key/growing");
+        await Wait.UntilAsync(() => Budget.Waiting == 1);
+        await PutAsync("growing", mib);
+
+        // Three copies of the old value fit, but not of the new one.
+        other.Add(MemoryUse.Data, Budget.DataLimit - Budget.Used - (2 * mib));
+        await Budget.WaitForNextPollAsync(CancellationToken.None);
+        await Wait.UntilAsync(() => Budget.Used < Budget.DataLimit - mib);
+        other.Dispose();
+
+        Assert.Equal(HttpStatusCode.OK, (await get).Status);
+        Assert.Equal(mib, (await get).Json.GetProperty("growing").GetString()!.Length);
+    }
+
     [Fact]
     public async Task Requests_over_the_memory_budget_are_rejected_and_not_applied()
     {
@@ -279,6 +302,14 @@ public sealed class MemoryLimitTests(MemoryLimitTests.SmallNode node) : IClassFi
     }
 
     // Uses new connections, like a client that arrives during the overload.
+    // Bypasses the transport, so it needs no memory from the budget.
+    private async Task PutAsync(string key, int valueBytes)
+    {
+        var put = new Mvcc.PutCommand(Encoding.UTF8.GetBytes(key), Encoding.UTF8.GetBytes(new string('x', valueBytes)));
+        var deadline = Deadline.After(TimeProvider.System, TimeSpan.FromMinutes(1));
+        Assert.Null((await node.Node.Server.Services.Kv.WriteAsync(put, new(deadline, Caller.Node))).Rejected);
+    }
+
     private async Task AssertOthersAreServedAsync()
     {
         using var channel = GrpcChannel.ForAddress(node.Node.ClientUrl);

@@ -29,6 +29,8 @@ internal sealed class KeyReads(
         var outcome = await GetAsync(key, query, options);
         while (options.Memory is { } memory && NeededBytesOf(outcome) is > 0 and var needed)
         {
+            // The value may have grown since an earlier wait. Reads that kept that memory would block each other.
+            memory.Resize(0);
             outcome = await memory.ReserveAsync(needed, http.RequestAborted)
                 ? await GetAsync(key, query, options with { Unsent = null })
                 : memory.Reject();
