@@ -27,23 +27,6 @@ public sealed class SimDiskTests
     }
 
     [Fact]
-    public void Only_the_missing_bytes_of_a_short_write_count_as_torn_until_they_are_overwritten()
-    {
-        var inode = new SimInode();
-        var bytes = new byte[1000];
-        var offsets = Enumerable.Range(0, 2 * bytes.Length);
-
-        inode.WritePrefix(0, bytes, new SimRandom(1));
-
-        Assert.InRange(inode.Length, 1, bytes.Length - 1);
-        Assert.Equal(offsets.Take(inode.Length..bytes.Length), offsets.Where(offset => inode.IsTorn(offset)));
-
-        inode.Write(0, bytes);
-
-        Assert.DoesNotContain(offsets, offset => inode.IsTorn(offset));
-    }
-
-    [Fact]
     public void A_kill_of_the_process_loses_nothing_that_was_written()
     {
         foreach (var disk in Disks())

@@ -63,12 +63,6 @@ internal sealed class DirectoryChecker(SimCluster cluster, SimRandom random)
         }
     }
 
-    // A crash can tear one of two copies. A torn write that lacks only one byte looks exactly like bit rot.
-    private static bool IsTornWrite(DamageFinding finding, SimDisk disk) =>
-        finding.What.StartsWith("one of the two", StringComparison.Ordinal)
-        || (finding.What.StartsWith("one byte is wrong", StringComparison.Ordinal)
-            && disk.Find(finding.Path)!.IsTorn(finding.Offset));
-
     private static string Describe(KeyValue kv) =>
         $"{Convert.ToHexString(kv.Key.Span)} {kv.ModRevision} {kv.Lease} {Crc32C.Of(kv.Value.Span)}";
 
@@ -103,8 +97,9 @@ internal sealed class DirectoryChecker(SimCluster cluster, SimRandom random)
             return null;
         }
 
-        // A stale file can end in a torn write.
-        var isClean = run.State.Losses.IsEmpty && (hasStaleFiles || report.Damage.All(one => IsTornWrite(one, disk)));
+        // A crash can tear one of two copies, and a stale file can end in a torn write.
+        var isClean = run.State.Losses.IsEmpty && (hasStaleFiles
+            || report.Damage.All(static one => one.What.StartsWith("one of the two", StringComparison.Ordinal)));
         Demand(isClean || node.IsDamaged, node, $"verify objects to an undamaged directory: {found}");
 
         // Salvage gets further than startup if a checksum lets it restore the last frame.

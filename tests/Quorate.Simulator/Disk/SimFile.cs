@@ -146,7 +146,7 @@ internal sealed class SimFile(
 
         if (faults.Strikes(faults.ShortWriteChance, FaultKind.ShortWrite))
         {
-            inode.WritePrefix((int)offset, bytes, faults.Random);
+            inode.Write((int)offset, bytes[..faults.Random.Below(bytes.Length + 1)]);
             throw faults.Thrown(new DiskFullException(path, inner: null));
         }
     }
@@ -166,7 +166,7 @@ internal sealed class SimFile(
             return;
         }
 
-        inode.WritePrefix((int)offset, bytes, faults.Random);
+        inode.Write((int)offset, bytes[..faults.Random.Below(bytes.Length + 1)]);
         throw faults.Thrown(new DiskFullException(path, inner: null));
     }
 

@@ -12,7 +12,6 @@ internal sealed class SimInode
     private const int SectorBytes = 512;
     private const int PageBytes = 4096;
     private readonly List<UnsyncedWrite> _unsynced = [];
-    private readonly List<(int Start, int End)> _torn = [];
     private byte[] _cached = [];
     private byte[] _durable = [];
     private int _cachedLength;
@@ -55,19 +54,7 @@ internal sealed class SimInode
         var copy = bytes.ToArray();
         Put(ref _cached, ref _cachedLength, offset, copy);
         _unsynced.Add(new UnsyncedWrite(offset, copy));
-        _torn.RemoveAll(torn => torn.Start >= offset && torn.End <= offset + copy.Length);
     }
-
-    /// <summary>Writes a random prefix of the bytes, as a write does that runs out of space.</summary>
-    public void WritePrefix(int offset, ReadOnlySpan<byte> bytes, SimRandom random)
-    {
-        var written = random.Below(bytes.Length + 1);
-        Write(offset, bytes[..written]);
-        _torn.Add((offset + written, offset + bytes.Length));
-    }
-
-    /// <summary>Whether this byte belongs to an incomplete write that has not been overwritten since.</summary>
-    public bool IsTorn(long offset) => _torn.Exists(torn => torn.Start <= offset && offset < torn.End);
 
     public void SetLength(int length)
     {
@@ -139,7 +126,6 @@ internal sealed class SimInode
 
     private void Tear(int offset, byte[] bytes, SimRandom random)
     {
-        _torn.Add((offset, offset + bytes.Length));
         switch (random.Below(4))
         {
             case 0:
