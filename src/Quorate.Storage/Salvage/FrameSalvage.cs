@@ -18,8 +18,13 @@ internal sealed record SalvagedFrame(string Path, FrameHeader Header, List<Salva
     /// <summary>Where the first unreadable record is; null if there is none.</summary>
     public int? DamagedAt { get; init; }
 
-    /// <summary>Whether a checksum has restored a byte of the frame.</summary>
-    public bool IsCorrected { get; init; }
+    /// <summary>The offsets of the frame's bytes that a checksum has restored.</summary>
+    public List<int> Corrections { get; init; } = [];
+
+    public bool IsCorrected => Corrections.Count > 0;
+
+    /// <summary>Whether every record could be read without a correction.</summary>
+    public bool IsIntact => DamagedAt is null && !IsCorrected;
 
     /// <summary>Whether every record is known for certain.</summary>
     public bool IsReliable => DamagedAt is null && Records.TrueForAll(static record => record.IsReliable);
@@ -36,7 +41,7 @@ internal sealed class FrameSalvage(SalvageSource source, IFile file, ulong id)
 
     private readonly byte[] _bytes = ReadSegment(source.Files, file);
     private readonly uint _crcStart = source.Identity.CrcStart();
-    private int _lastCorrected = -1;
+    private readonly List<int> _corrections = [];
 
     /// <summary>Whether the file is shorter than when it was created.</summary>
     public bool IsTruncated => file.Length < _bytes.Length;
@@ -44,13 +49,36 @@ internal sealed class FrameSalvage(SalvageSource source, IFile file, ulong id)
     /// <summary>Whether the file has only zeros, as after a failed copy. An unused segment has a header.</summary>
     public bool IsBlank => !_bytes.AsSpan().ContainsAnyExcept((byte)0);
 
-    public IEnumerable<SalvagedFrame> ReadFrames()
+    /// <summary>Reads the frames, and reports the bytes that had to be corrected in them.</summary>
+    public List<SalvagedFrame> ReadFrames()
+    {
+        // If one copy of a frame is intact, the other is not needed. It may be a copy that startup did not finish, so
+        // normal recovery decides whether it is damage.
+        var frames = FindFrames().ToList();
+        var intact = frames.Where(static one => one.IsIntact).Select(static one => one.Header.Hash()).ToHashSet();
+        frames.RemoveAll(frame => !frame.IsIntact && intact.Contains(frame.Header.Hash()));
+        foreach (var offset in frames.SelectMany(static frame => frame.Corrections))
+        {
+            source.Files.Report(file.Path, offset, "one byte is wrong; its checksum restores it");
+        }
+
+        return frames;
+    }
+
+    private static byte[] ReadSegment(SalvageFiles files, IFile file)
+    {
+        var length = SegmentHeader.TryRead(files.Read(file, 0, SegmentHeader.Bytes))?.Length ?? file.Length;
+        return files.Read(file, 0, (int)Math.Clamp(length, SegmentHeader.Bytes, Array.MaxLength));
+    }
+
+    private IEnumerable<SalvagedFrame> FindFrames()
     {
         // Assume the smallest block size, of which all others are multiples. The segment header, which has the real
         // one, may be damaged.
         var segment = new WalSegment(id, file, _bytes.Length, new SegmentForm(FrameHeader.BlockMin, Recycled: true));
         for (var at = segment.Block; at + segment.Block <= _bytes.Length; at += segment.Block)
         {
+            _corrections.Clear();
             var hasHeader = FrameHeader.TryRead(_bytes, at, segment, _crcStart, out var header);
             if (!hasHeader && TryCorrectHeader(at))
             {
@@ -72,12 +100,6 @@ internal sealed class FrameSalvage(SalvageSource source, IFile file, ulong id)
                 at += header.Size - segment.Block;
             }
         }
-    }
-
-    private static byte[] ReadSegment(SalvageFiles files, IFile file)
-    {
-        var length = SegmentHeader.TryRead(files.Read(file, 0, SegmentHeader.Bytes))?.Length ?? file.Length;
-        return files.Read(file, 0, (int)Math.Clamp(length, SegmentHeader.Bytes, Array.MaxLength));
     }
 
     // Tries to repair a frame header that has one damaged byte. One byte cannot corrupt both the segment id field and
@@ -116,11 +138,7 @@ internal sealed class FrameSalvage(SalvageSource source, IFile file, ulong id)
             at = next;
         }
 
-        return new SalvagedFrame(file.Path, header, records)
-        {
-            DamagedAt = damagedAt,
-            IsCorrected = _lastCorrected >= header.Offset,
-        };
+        return new SalvagedFrame(file.Path, header, records) { DamagedAt = damagedAt, Corrections = [.. _corrections] };
     }
 
     // Finds the next record after a damaged one. It tries the damaged record's length field before scanning, because a
@@ -168,8 +186,7 @@ internal sealed class FrameSalvage(SalvageSource source, IFile file, ulong id)
         var correction = CrcCorrection.TryApply(_bytes.AsSpan(start..end), crcStart);
         if (correction is { Offset: var offset })
         {
-            _lastCorrected = start + offset;
-            source.Files.Report(file.Path, start + offset, "one byte is wrong; its checksum restores it");
+            _corrections.Add(start + offset);
         }
 
         return correction;
