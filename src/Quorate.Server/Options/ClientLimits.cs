@@ -66,6 +66,9 @@ public sealed record ClientLimits
     /// </summary>
     public bool StrictReconfigCheck { get; init; } = true;
 
+    /// <summary>Gets how long a rejected connection stays open, to receive its error or to probe the node.</summary>
+    internal TimeSpan RejectedConnectionLifetime { get; init; } = TimeSpan.FromSeconds(5);
+
     internal IEnumerable<string> Faults()
     {
         if (RequestBytes < 1024 || RequestBytes > RequestBytesUpperLimit)

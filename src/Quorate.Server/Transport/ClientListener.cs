@@ -31,8 +31,6 @@ internal sealed class ClientListener : IHttpApplication<HttpContext>, IDisposabl
     // Limits Kestrel's read-ahead buffer, because it is not charged to the memory budget.
     private const int ReadAheadBytes = 32 * 1024;
 
-    private static readonly TimeSpan RejectedLifetime = TimeSpan.FromSeconds(5);
-
     private static readonly TlsFailure TlsOnPlainPort = new(
         TlsFailure.TlsOnPlainPort, "it tried TLS on a plaintext port; its URL needs http://, or this port https://");
 
@@ -285,7 +283,7 @@ internal sealed class ClientListener : IHttpApplication<HttpContext>, IDisposabl
             return;
         }
 
-        using var lifetime = new CancellationTokenSource(RejectedLifetime);
+        using var lifetime = new CancellationTokenSource(_limits.RejectedConnectionLifetime);
         await using var closing = lifetime.Token.Register(client.Socket.Dispose);
         using var entry = _rejected.Add(client.Caller.Address, lifetime);
         await serve(admission);

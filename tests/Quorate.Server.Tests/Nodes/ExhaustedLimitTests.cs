@@ -89,6 +89,9 @@ public sealed class ExhaustedLimitTests : IAsyncLifetime
     private async Task StartAsync(int connectionsMax)
     {
         _node.ConnectionsMax = connectionsMax;
+
+        // On a busy machine, a rejected connection could otherwise be closed before it has sent its request.
+        _node.Limits = _node.Limits with { RejectedConnectionLifetime = Timeout.InfiniteTimeSpan };
         await _node.StartAsync();
         await _node.Log.AwaitAsync("ready to serve client requests");
         _wires.Add(await ConnectAsync(_node.ClientUrl));

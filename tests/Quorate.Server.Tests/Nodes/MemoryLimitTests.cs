@@ -281,6 +281,7 @@ public sealed class MemoryLimitTests(MemoryLimitTests.SmallNode node) : IClassFi
     {
         await using var full = new RunningNode();
         full.ConnectionsMax = 1;
+        full.Limits = full.Limits with { RejectedConnectionLifetime = Timeout.InfiniteTimeSpan };
         await full.StartAsync();
         using var only = await ConnectAsync(full.ClientUrl);
         await only.SettleAsync();
