@@ -18,4 +18,8 @@ internal sealed record DamageFinding(string Path, long Offset, string What)
     public static DamageFinding Of(StorageException fault) => fault is DamageException damage
         ? new(damage.Path, damage.Offset, damage.What)
         : new(fault.Path, 0, fault.Message) { IsMessage = true };
+
+    /// <summary>A damaged copy of a WAL frame whose other copy is intact.</summary>
+    public static DamageFinding OfCopy(string path, long offset, ulong batch) =>
+        new(path, offset, $"one of the two copies of batch {batch} is damaged");
 }

@@ -49,20 +49,26 @@ internal sealed class FrameSalvage(SalvageSource source, IFile file, ulong id)
     /// <summary>Whether the file has only zeros, as after a failed copy. An unused segment has a header.</summary>
     public bool IsBlank => !_bytes.AsSpan().ContainsAnyExcept((byte)0);
 
-    /// <summary>Reads the frames, and reports the bytes that had to be corrected in them.</summary>
-    public List<SalvagedFrame> ReadFrames()
+    /// <summary>Reads the frames, and reports corrected bytes. Leaves out a damaged copy of an intact frame.</summary>
+    public IEnumerable<SalvagedFrame> ReadFrames()
     {
-        // If one copy of a frame is intact, the other is not needed. It may be a copy that startup did not finish, so
-        // normal recovery decides whether it is damage.
         var frames = FindFrames().ToList();
-        var intact = frames.Where(static one => one.IsIntact).Select(static one => one.Header.Hash()).ToHashSet();
-        frames.RemoveAll(frame => !frame.IsIntact && intact.Contains(frame.Header.Hash()));
-        foreach (var offset in frames.SelectMany(static frame => frame.Corrections))
+        var intact = frames.Where(static one => one.IsIntact).ToLookup(static one => one.Header.Hash());
+        foreach (var frame in frames)
         {
-            source.Files.Report(file.Path, offset, "one byte is wrong; its checksum restores it");
+            var intactCopy = intact[frame.Header.Hash()].FirstOrDefault();
+            if (frame.IsIntact || intactCopy is null)
+            {
+                frame.Corrections.ForEach(
+                    offset => source.Files.Report(file.Path, offset, "one byte is wrong; its checksum restores it"));
+                yield return frame;
+            }
+            else if (intactCopy.Header.Copy != FrameCopy.Only)
+            {
+                // A frame is marked as the only copy until startup has finished the second, which may thus be torn.
+                source.Files.Report(DamageFinding.OfCopy(file.Path, frame.Header.Offset, frame.Header.Number));
+            }
         }
-
-        return frames;
     }
 
     private static byte[] ReadSegment(SalvageFiles files, IFile file)

@@ -178,7 +178,7 @@ internal sealed class WalSalvage
             }
             else if (fact is StorageFact.FrameCopyBad copy)
             {
-                Files.Report(copy.Path, copy.Offset, $"one of the two copies of batch {copy.Batch} is damaged");
+                Files.Report(DamageFinding.OfCopy(copy.Path, copy.Offset, copy.Batch));
             }
             else if (fact is StorageFact.SlotBad slot)
             {
@@ -305,7 +305,11 @@ internal sealed class WalSalvage
     {
         var id = last.Header.Segment;
         var number = last.Header.Number;
-        var next = last.Header.Offset + FrameHeader.SizeOf(parts: 1, last.Header.RecordBytes, FrameHeader.BlockMax);
+        var size = FrameHeader.SizeOf(parts: 1, last.Header.RecordBytes, FrameHeader.BlockMax);
+        var end = last.Header.Offset + size;
+
+        // If only the first of two copies could be read, the next frame still follows the second.
+        var next = last.Header.Copy == FrameCopy.FirstOfTwo ? end + size : end;
 
         // Without a later segment, this is (0, null), which does not count as truncated.
         var following = _segments.Find(one => one.Id > id);
@@ -315,8 +319,9 @@ internal sealed class WalSalvage
             return true;
         }
 
+        // The block size may be smaller than assumed, so the next frame can begin before `next`.
         var isLossHandled = durable > number;
-        if (!isLossHandled && Files.IsUnreadable(last.Path, next))
+        if (!isLossHandled && Files.IsUnreadable(last.Path, end, next - end + 1))
         {
             return true;
         }

@@ -4,7 +4,7 @@ using static Quorate.Server.Tests.Salvage.StoppedNode;
 
 namespace Quorate.Server.Tests.Salvage;
 
-/// <summary>Tests one wrong byte in the last WAL frame, of which startup writes a second copy.</summary>
+/// <summary>Tests damage to the last WAL frame, of which startup writes a second copy.</summary>
 public sealed class FrameCopyTests
 {
     private readonly DamagedDisk _disk;
@@ -28,6 +28,8 @@ public sealed class FrameCopyTests
         _twoCopies = _disk.Read(_path);
         Assert.Equal(2, _twoCopies.AsSpan().Count("precious"u8));
     }
+
+    private static ReadOnlySpan<byte> FrameMagic => "QRF2"u8;
 
     [Theory]
     [InlineData(1)]
@@ -68,6 +70,28 @@ public sealed class FrameCopyTests
         _oneCopy[_oneCopy.AsSpan().IndexOf("precious"u8)] ^= 1;
 
         Assert.Single(FindDamage(_oneCopy), IsCorrection);
+    }
+
+    [Fact]
+    public void Damaged_copy_is_reported_even_if_startup_fails_for_another_reason()
+    {
+        _disk.Replace(Path.Join(Path.GetDirectoryName(_path), StateSlots.Name), content: null);
+        _twoCopies[_twoCopies.AsSpan().LastIndexOf("precious"u8)] ^= 1;
+
+        Assert.Contains("one of the two copies of batch 3 is damaged", FindDamage(_twoCopies));
+    }
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    [InlineData(2)]
+    public void File_that_is_truncated_after_the_second_copy_may_have_lost_entries(int damagedHeaderBytes)
+    {
+        var secondCopy = _twoCopies.AsSpan().LastIndexOf(FrameMagic);
+        _twoCopies.AsSpan(secondCopy, damagedHeaderBytes).Clear();
+        _disk.Replace(_path, _twoCopies[..(secondCopy + FrameHeader.BlockMax)]);
+
+        Assert.Contains("may be lost", Assert.Single(_disk.Salvage().Report.Gaps), StringComparison.Ordinal);
     }
 
     private static bool IsCorrection(string finding) =>
