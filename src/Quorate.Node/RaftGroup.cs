@@ -121,7 +121,6 @@ internal sealed class RaftGroup : IDisposable
                 },
                 IsReclaimingDisk = () => Apply.IsReclaimingDisk,
                 AreCheckpointsFailing = () => snapshots.IsFailing,
-                CountSavedCheckpoints = () => snapshots.SavedCount,
             },
             DiskStalls = new DiskStallDetector(
                 _context, Status,

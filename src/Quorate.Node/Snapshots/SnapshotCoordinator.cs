@@ -28,7 +28,6 @@ internal sealed class SnapshotCoordinator : IDisposable
     private int _ticks;
     private (StateCheckpoint State, SnapshotMetadata Metadata)? _requested;
     private StateCheckpoint? _finished;
-    private long _savedCount;
     private bool _busy;
     private volatile bool _isIdle;
     private volatile bool _mayTake = true;
@@ -107,9 +106,6 @@ internal sealed class SnapshotCoordinator : IDisposable
     /// <summary>Whether <see cref="TakeFinished"/> would return a checkpoint.</summary>
     public bool HasFinished => Volatile.Read(ref _finished) is not null;
 
-    /// <summary>How many checkpoints <see cref="TakeFinished"/> has returned.</summary>
-    public long SavedCount => Volatile.Read(ref _savedCount);
-
     /// <inheritdoc cref="CheckpointStore.MayHaveGarbage"/>
     public bool MayHaveGarbage => _store.MayHaveGarbage;
 
@@ -143,7 +139,6 @@ internal sealed class SnapshotCoordinator : IDisposable
         {
             var finished = _finished;
             (_finished, _mayTake) = (null, true);
-            Interlocked.Increment(ref _savedCount);
             return finished;
         }
     }

@@ -52,13 +52,7 @@ internal sealed class SpaceMonitor(
     /// <summary>Whether no checkpoint can be expected soon. Any thread may call it.</summary>
     public required Func<bool> AreCheckpointsFailing { get; init; }
 
-    /// <summary>How many checkpoints the member has saved since it started. Any thread may call it.</summary>
-    public required Func<long> CountSavedCheckpoints { get; init; }
-
     public SpaceLimits Limits => _limits;
-
-    /// <summary>What the latest checkpoint allows the puts that have waited for it.</summary>
-    public PutAllowance PutAllowance => new(CountSavedCheckpoints(), context.Memory.InFlightBytes);
 
     /// <summary>This member's quota; null for none.</summary>
     public long? QuotaBytes => quotaBytes is null ? null : Volatile.Read(ref _quotaBytes);

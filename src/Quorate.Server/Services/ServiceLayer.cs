@@ -59,10 +59,7 @@ internal sealed class ServiceLayer : IDisposable
         var rules = new UserRules(member, time);
         var tenants = new TenantSpace(rules, Rejections, Load, time);
         Limits = new UserLimits(rules, Rejections, reads, Memory, time);
-        Puts = new WriteThrottle(inFlight => member.Space?.HasMemoryForPut(inFlight) != false, attempts, time, logger)
-        {
-            GetAllowance = () => member.Space?.PutAllowance ?? default,
-        };
+        Puts = new WriteThrottle(inFlight => member.Space?.HasMemoryForPut(inFlight) != false, attempts, time, logger);
         var quota = new StoreQuota(member, tenants, quotaBytes, Puts);
         var authors = new Authors(guard);
         var admission = new WriteAdmission(member, Authorizer, authors, quota, backlog);

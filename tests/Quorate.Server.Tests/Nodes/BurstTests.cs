@@ -21,7 +21,17 @@ public sealed class BurstTests
     public async Task While_a_checkpoint_hangs_puts_wait_until_their_deadline_but_deletes_and_renewals_continue()
     {
         using var diskWorks = new ManualResetEventSlim();
-        var grpc = await StartWithSlowCheckpointsAsync(diskWorks.Wait);
+        var grpc = await StartAsync(node =>
+        {
+            node.MemoryLimitBytes = LimitBytes;
+            node.Files = new FaultyDisk(new RealFileSystem(), call =>
+            {
+                if (call.Operation == DiskOperation.Create && call.Path.Contains(".seg", StringComparison.Ordinal))
+                {
+                    diskWorks.Wait();
+                }
+            });
+        });
         try
         {
             var lease = await grpc.Lease.LeaseGrantAsync(new LeaseGrantRequest { TTL = 600 });
@@ -52,48 +62,6 @@ public sealed class BurstTests
         finally
         {
             diskWorks.Set();
-            await grpc.DisposeAsync();
-        }
-    }
-
-    // Proposals that skip the throttle stand for the puts that arrive through other members.
-    [Fact]
-    public async Task A_waiting_put_starts_after_a_checkpoint_even_if_other_members_take_the_memory_that_it_frees()
-    {
-        const int OtherPuts = 12, AllCheckpoints = 1000;
-        using var checkpoints = new SemaphoreSlim(0);
-        var grpc = await StartWithSlowCheckpointsAsync(checkpoints.Wait);
-        try
-        {
-            var throttle = grpc.Node.Server.Services.Puts;
-            var plan = new Node.MemoryPlan(grpc.Node.MemberOptions, LimitBytes);
-
-            // Smaller values would get small WAL files, and no more of those are prepared while a checkpoint hangs.
-            var other = Mvcc.CommandCodec.ToBytes(new Mvcc.PutCommand("other"u8.ToArray(), new byte[600_000]));
-            while (StatsOf(grpc).PendingBytes < plan.BurstBytes)
-            {
-                await ProposeOtherAsync();
-            }
-
-            var others = Task.WhenAll(Enumerable.Range(0, OtherPuts).Select(_ => ProposeOtherAsync()));
-            await Wait.UntilAsync(() => StatsOf(grpc).PendingBytes >= plan.ValueBytes);
-            var waiting = grpc.Node.SendAsync(HttpMethod.Put, "/key/waiting?timeout=60s", Value);
-            await Wait.UntilAsync(IsPutWaiting);
-
-            checkpoints.Release();
-
-            await Wait.UntilAsync(() => !IsPutWaiting());
-            checkpoints.Release(AllCheckpoints);
-            Assert.Equal(HttpStatusCode.OK, (await waiting).Status);
-            await others;
-
-            Task ProposeOtherAsync() => grpc.Node.Server.Member.ProposeAsync(other, TimeSpan.FromMinutes(5)).AsTask();
-
-            bool IsPutWaiting() => throttle.IsDraining || throttle.IsStalled;
-        }
-        finally
-        {
-            checkpoints.Release(AllCheckpoints);
             await grpc.DisposeAsync();
         }
     }
@@ -151,18 +119,6 @@ public sealed class BurstTests
             await grpc.DisposeAsync();
         }
     }
-
-    private static Task<GrpcNode> StartWithSlowCheckpointsAsync(Action waitForDisk) => StartAsync(node =>
-    {
-        node.MemoryLimitBytes = LimitBytes;
-        node.Files = new FaultyDisk(new RealFileSystem(), call =>
-        {
-            if (call.Operation == DiskOperation.Create && call.Path.Contains(".seg", StringComparison.Ordinal))
-            {
-                waitForDisk();
-            }
-        });
-    });
 
     private static Task<PutResponse> PutLargeAsync(GrpcNode grpc, string key) =>
         grpc.Kv.PutAsync(new PutRequest { Key = Bytes(key), Value = ByteString.CopyFrom(Value) }).ResponseAsync;

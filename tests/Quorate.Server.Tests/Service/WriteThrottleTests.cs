@@ -45,51 +45,6 @@ public sealed class WriteThrottleTests
         Assert.True(throttle.TryEnter(1));
     }
 
-    // There is never any memory, so exactly the allowance of each checkpoint may start. The first checkpoint was saved
-    // before any write waited, and gives none.
-    [Theory]
-    [InlineData(1)]
-    [InlineData(2)]
-    [InlineData(3)]
-    public async Task Each_checkpoint_lets_its_allowance_of_waiting_writes_start(int seed)
-    {
-        var random = new Random(seed);
-        using var member = new FakeMember();
-        var time = TimeProvider.System;
-        long checkpoints = 1, checks = 0;
-        var throttle = new WriteThrottle(
-            static _ => false, new Attempts(member, time, default), time, NullLogger.Instance)
-        {
-            GetAllowance = () =>
-            {
-                Interlocked.Increment(ref checks);
-                return new(Volatile.Read(ref checkpoints), BoundBytes);
-            },
-        };
-        var options = new CallOptions(Deadline.After(time, TimeSpan.FromMinutes(5)), Caller.Node);
-        var waiting = new Queue<(long Bytes, Task<bool> Entered)>(
-            Enumerable.Range(0, 12).Select(_ => random.NextInt64(1, BoundBytes + (BoundBytes / 2)))
-                .Select(bytes => (bytes, throttle.EnterAsync(bytes, options))));
-
-        while (waiting.Count > 0)
-        {
-            var checksBefore = Volatile.Read(ref checks);
-            await Wait.UntilAsync(() => Volatile.Read(ref checks) >= checksBefore + 2);
-            Assert.DoesNotContain(waiting, static write => write.Entered.IsCompleted);
-
-            Interlocked.Increment(ref checkpoints);
-            var startedBytes = 0L;
-            while (startedBytes < BoundBytes && waiting.TryDequeue(out var next))
-            {
-                Assert.True(await next.Entered);
-                throttle.Exit(next.Bytes);
-                startedBytes += next.Bytes;
-            }
-        }
-
-        Assert.False(throttle.TryEnter(1));
-    }
-
     [Fact]
     public async Task A_write_that_gives_up_takes_no_memory_and_does_not_block_later_ones()
     {

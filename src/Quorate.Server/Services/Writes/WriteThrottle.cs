@@ -29,12 +29,6 @@ internal sealed partial class WriteThrottle(
     private long _inFlightBytes;
     private int _waiting;
 
-    // What is left of the allowance. Only a checkpoint that is saved while writes wait renews it.
-    private PutAllowance _allowanceLeft;
-
-    /// <summary>Returns the allowance of the latest checkpoint.</summary>
-    public Func<PutAllowance> GetAllowance { get; init; } = static () => default;
-
     /// <summary>Whether puts have been waiting for a checkpoint for seconds.</summary>
     public bool IsStalled
     {
@@ -49,7 +43,7 @@ internal sealed partial class WriteThrottle(
     public bool IsDraining => Volatile.Read(ref _waiting) > 0 && !IsStalled;
 
     /// <summary>Counts a write as in flight, unless it must wait. Call <see cref="Exit"/> once it has ended.</summary>
-    public bool TryEnter(long bytes) => Volatile.Read(ref _waiting) == 0 && TryAdd(bytes, allowedInFlight: 0);
+    public bool TryEnter(long bytes) => Volatile.Read(ref _waiting) == 0 && TryAdd(bytes);
 
     /// <summary>
     /// Like <see cref="TryEnter"/>, but waits behind the earlier writes. Returns false at the deadline or at shutdown.
@@ -62,7 +56,7 @@ internal sealed partial class WriteThrottle(
             await place.Value.Task.WaitAsync(options.Deadline.Left, time, options.CallerGone);
             while (!options.Deadline.IsOver && !attempts.Stopping.IsCancellationRequested)
             {
-                if (TryAddFirst(bytes))
+                if (TryAdd(bytes))
                 {
                     return true;
                 }
@@ -90,11 +84,6 @@ internal sealed partial class WriteThrottle(
     {
         lock (_gate)
         {
-            if (_queue.Count == 0)
-            {
-                _allowanceLeft = GetAllowance() with { Bytes = 0 };
-            }
-
             var place = _queue.AddLast(new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously));
             OnQueueChanged();
             return place;
@@ -116,30 +105,10 @@ internal sealed partial class WriteThrottle(
         _queue.First?.Value.TrySetResult();
     }
 
-    // Only the first waiting write calls this. Writes that find memory use up the allowance too, so it lets more of
-    // them start only after a checkpoint that leaves too little memory.
-    private bool TryAddFirst(long bytes)
-    {
-        var allowance = GetAllowance();
-        if (allowance.Checkpoint != _allowanceLeft.Checkpoint)
-        {
-            _allowanceLeft = allowance;
-        }
-
-        if (!TryAdd(bytes, allowedInFlight: _allowanceLeft.Bytes > 0 ? allowance.Bytes : 0))
-        {
-            return false;
-        }
-
-        _allowanceLeft = _allowanceLeft with { Bytes = _allowanceLeft.Bytes - bytes };
-        return true;
-    }
-
     // A write's own size is ignored, so that a large one neither starves nor is too large to ever start.
-    private bool TryAdd(long bytes, long allowedInFlight)
+    private bool TryAdd(long bytes)
     {
-        var inFlightBytes = Interlocked.Add(ref _inFlightBytes, bytes) - bytes;
-        if (inFlightBytes < allowedInFlight || hasMemory(inFlightBytes))
+        if (hasMemory(Interlocked.Add(ref _inFlightBytes, bytes) - bytes))
         {
             if (Volatile.Read(ref _blockedAt) != 0)
             {
