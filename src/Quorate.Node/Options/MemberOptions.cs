@@ -438,7 +438,7 @@ public sealed class MemberOptions
         InflightMessagesMax = AppendsInFlightMax,
         InflightBytesMax = Math.Min(AppendBytesInFlightMax, memory.InFlightBytes),
         UnpersistedBytesMax = UnpersistedBytesMax,
-        UnappliedBytesMax = UnappliedBytesMax,
+        UnappliedBytesMax = Math.Min(UnappliedBytesMax, memory.BacklogBytes),
         NoopBytes = EntryRecord.SizeOf(payloadLength: 0),
     };
 

@@ -43,6 +43,9 @@ internal sealed class MemoryPlan
     private const int BurstUnits = 4, ValueUnits = 6, LogUnits = 3, EntryCacheUnits = 1;
     private const int TransientUnits = ValueUnits + LogUnits + EntryCacheUnits;
 
+    // Small writes may exceed the leader's backlog by a quarter, so that must be more than one member has in flight.
+    private const int BacklogUnits = 8;
+
     private const long SharedCacheBytesMax = 64 * MiB;
     private const int SharedCacheShare = 8;
 
@@ -130,6 +133,12 @@ internal sealed class MemoryPlan
 
     /// <summary>A follower stops accepting entries while this many bytes wait to be applied.</summary>
     public long LogBytes => LogUnits * _unitBytes;
+
+    /// <summary>
+    /// A leader stops accepting large proposals while this many bytes are not applied. Its followers' puts do not wait
+    /// for its checkpoints, so nothing else would bound them. What exceeds <see cref="LogBytes"/> takes headroom.
+    /// </summary>
+    public long BacklogBytes => BacklogUnits * _unitBytes;
 
     /// <summary>The most bytes of entries that a leader caches for slow followers.</summary>
     public long EntryCacheBytes => EntryCacheUnits * _unitBytes;

@@ -68,6 +68,9 @@ internal sealed class TestNode(TestCluster cluster, int number, StartMember[] li
     /// <summary>Whether its background loop does not run, as on a disk that hangs.</summary>
     public bool IsBackgroundPaused { get; set; }
 
+    /// <summary>Whether the apply loop is stopped, as it is while it waits for a checkpoint.</summary>
+    public bool IsApplyPaused { get; set; }
+
     public long UnloadBeforeInstallBytes { get; set; } = long.MaxValue;
 
     public int TickerWakeups { get; private set; }
@@ -217,7 +220,8 @@ internal sealed class TestNode(TestCluster cluster, int number, StartMember[] li
 
     public bool Pump(int max)
     {
-        var done = PumpNode(max) + Host.PumpApply(max) + (IsBackgroundPaused ? 0 : Host.PumpBackground(max));
+        var done = PumpNode(max) + (IsApplyPaused ? 0 : Host.PumpApply(max))
+            + (IsBackgroundPaused ? 0 : Host.PumpBackground(max));
         return RunDisk() || done > 0;
     }
 
