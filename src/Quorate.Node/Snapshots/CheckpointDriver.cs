@@ -37,6 +37,7 @@ internal sealed class CheckpointDriver(
     private readonly SnapshotSchedule _schedule = new(context.Options, new LogIndex(state.Machine.Applied.Index));
     private Revision _revisionAtLastCheck;
     private long _mostMemorySinceTrim;
+    private bool _mayLackRoot;
     private volatile bool _isOverLimit;
     private volatile bool _isWanted;
     private volatile bool _isCheckDue;
@@ -76,6 +77,7 @@ internal sealed class CheckpointDriver(
     {
         Config = new ConfigEntry(snapshot.ConfigIndex, snapshot.Config);
         _schedule.Begun(snapshot.Last.Index);
+        _mayLackRoot = false;
         BeginIfDue();
     }
 
@@ -111,7 +113,7 @@ internal sealed class CheckpointDriver(
     /// Begins a checkpoint if one is due, unless another is being written or the backoff after a failure has not
     /// passed.
     /// </summary>
-    public void BeginIfDue(bool isWanted = false)
+    public void BeginIfDue(bool isWanted = false, bool isAtEndOfFile = false)
     {
         var machine = state.Machine;
         var applied = new LogIndex(machine.Applied.Index);
@@ -119,15 +121,23 @@ internal sealed class CheckpointDriver(
         _mostMemorySinceTrim = Math.Max(_mostMemorySinceTrim, stats.NativeBytes);
         _isOverLimit = stats.PendingBytes >= _memory.ValueBytes
             || stats.UnflushedBytes >= (long)ThrottleSegments * machine.Options.SegmentBytes;
-        var isDue = isWanted || _isOverLimit || linker.IsCheckpointDue(machine) || IsReclaimDue(machine)
-            || _schedule.IsDue(applied, snapshots.NewestBytes);
-        if (isDue && applied != LogIndex.Zero && snapshots.MayTake)
+        var needsRoot = isWanted || IsReclaimDue(machine) || _schedule.IsDue(applied, snapshots.NewestBytes);
+        var isDue = needsRoot || isAtEndOfFile || _isOverLimit || linker.IsCheckpointDue(machine);
+        if (!isDue || applied == LogIndex.Zero || !snapshots.MayTake)
+        {
+            return;
+        }
+
+        // Segments alone free the memory of values. A root that is larger than they are would make puts wait longer.
+        _mayLackRoot = !needsRoot && snapshots.NewestBytes > stats.UnflushedBytes;
+        if (!_mayLackRoot)
         {
             _schedule.Begun(applied);
-            var last = new EntryId(new Term(machine.Applied.Term), applied);
-            snapshots.Take(
-                machine.BeginCheckpoint(snapshots.MayRewrite), new SnapshotMetadata(last, Config.Index, Config.Config));
         }
+
+        var last = new EntryId(new Term(machine.Applied.Term), applied);
+        var metadata = new SnapshotMetadata(last, Config.Index, Config.Config);
+        snapshots.Take(machine.BeginCheckpoint(snapshots.MayRewrite), metadata, mayOmitRoot: _mayLackRoot);
     }
 
     /// <summary>Called before a batch is applied, to begin a checkpoint that can link a whole WAL file.</summary>
@@ -135,7 +145,7 @@ internal sealed class CheckpointDriver(
     {
         if (linker.IsAtEndOfSmallFile(state.Machine))
         {
-            BeginIfDue(isWanted: true);
+            BeginIfDue(isAtEndOfFile: true);
         }
     }
 
@@ -169,6 +179,6 @@ internal sealed class CheckpointDriver(
             trimMemory?.Invoke();
         }
 
-        return isIdle && machine.Stats.UnflushedBytes >= machine.Options.SegmentBytes / IdleShare;
+        return isIdle && (_mayLackRoot || machine.Stats.UnflushedBytes >= machine.Options.SegmentBytes / IdleShare);
     }
 }

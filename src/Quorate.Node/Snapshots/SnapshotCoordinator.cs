@@ -26,7 +26,7 @@ internal sealed class SnapshotCoordinator : IDisposable
     // snapshot does not hold up a transfer that a peer is waiting for.
     private readonly RoundRobin _tasks;
     private int _ticks;
-    private (StateCheckpoint State, SnapshotMetadata Metadata)? _requested;
+    private (StateCheckpoint State, SnapshotMetadata Metadata, bool MayOmitRoot)? _requested;
     private StateCheckpoint? _finished;
     private bool _busy;
     private volatile bool _isIdle;
@@ -113,11 +113,12 @@ internal sealed class SnapshotCoordinator : IDisposable
     public long NewestBytes => _store.Snapshots.NewestBytes;
 
     /// <summary>Queues a checkpoint, which the background loop writes to disk in steps.</summary>
-    public void Take(StateCheckpoint state, SnapshotMetadata metadata)
+    /// <inheritdoc cref="SnapshotTaker.Begin"/>
+    public void Take(StateCheckpoint checkpoint, SnapshotMetadata metadata, bool mayOmitRoot)
     {
         lock (_gate)
         {
-            _requested = (state, metadata);
+            _requested = (checkpoint, metadata, mayOmitRoot);
             (_mayTake, _isTaking) = (false, true);
         }
 
@@ -279,7 +280,7 @@ internal sealed class SnapshotCoordinator : IDisposable
                 return false;
             }
 
-            _taker.Begin(asked.State, asked.Metadata);
+            _taker.Begin(asked.State, asked.Metadata, asked.MayOmitRoot);
             _requested = null;
             return true;
         }

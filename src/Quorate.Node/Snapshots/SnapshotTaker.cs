@@ -32,6 +32,7 @@ internal sealed class SnapshotTaker(
     private StateCheckpoint? _checkpoint;
     private SnapshotMetadata? _metadata;
     private bool _isWanted;
+    private bool _mayOmitRoot;
     private (long AvailableBytes, long Compact) _lastAttempt;
 
     /// <summary>Whether there is work to do.</summary>
@@ -60,9 +61,16 @@ internal sealed class SnapshotTaker(
     /// <summary>Requests a checkpoint regardless of the schedule, because something on disk is damaged.</summary>
     public void Want() => _isWanted = true;
 
-    public void Begin(StateCheckpoint checkpoint, SnapshotMetadata metadata)
+    /// <summary>Starts writing a checkpoint.</summary>
+    /// <param name="checkpoint">The state to save.</param>
+    /// <param name="metadata">Its last entry and configuration.</param>
+    /// <param name="mayOmitRoot">
+    /// Whether it is enough to move the new values to segments. The log is then not trimmed, so a restart replays them.
+    /// </param>
+    public void Begin(StateCheckpoint checkpoint, SnapshotMetadata metadata, bool mayOmitRoot)
     {
         Invariant.Holds(!IsUnderWay, $"checkpoint {metadata.Last} begins while another one is in progress");
+        _mayOmitRoot = mayOmitRoot && !_isWanted;
         (_checkpoint, _metadata, _isWanted) = (checkpoint, metadata, false);
         _pacer.Begin(UnflushedBytes);
         _lastAttempt = (space.AvailableBytes, checkpoint.Compact);
@@ -116,7 +124,11 @@ internal sealed class SnapshotTaker(
         {
             if (checkpoint.Root is { } root)
             {
-                Commit(checkpoint, root, _metadata!);
+                if (NeedsRoot(checkpoint))
+                {
+                    Commit(checkpoint, root, _metadata!);
+                }
+
                 space.OnCheckpointEnded();
                 _checkpoint = null;
                 return checkpoint;
@@ -147,6 +159,10 @@ internal sealed class SnapshotTaker(
         _checkpoint?.Dispose();
         _checkpoint = null;
     }
+
+    // Only a new root lets older files be deleted: replaced segments, those with purged values, and the WAL's.
+    private bool NeedsRoot(StateCheckpoint checkpoint) =>
+        !_mayOmitRoot || checkpoint.ReplacedBytes > 0 || eraser.IsErasing || space.Pressure != DiskPressure.None;
 
     private void Commit(StateCheckpoint checkpoint, CheckpointRoot root, SnapshotMetadata metadata)
     {

@@ -17,6 +17,7 @@ public sealed class OpenFileTests
         cluster.PutValues(keys: 100, bytes: 2048);
         cluster.Until(() => node.Member.Figures().Store.Segments == 100);
         Assert.InRange(disk.OpenSegments, 1, 64);
+        cluster.Until(() => node.HasCurrentRoot());
         node.Stop();
         Assert.Equal(0, disk.OpenSegments);
         node.Start();

@@ -68,6 +68,10 @@ internal static class StoreSteps
 
     public static string[] Segments(TestNode node) => Rot.FilesOf(node, "snapshots", ".seg");
 
+    /// <summary>Whether a restart would have no applied entries to replay.</summary>
+    public static bool HasCurrentRoot(this TestNode node) => Rot.FilesOf(node, "snapshots", ".snap")
+        .Any(path => path.Contains($"{node.Host.Raft.Applied.Value:x16}-", StringComparison.Ordinal));
+
     public static void Damage(TestNode node, int key) =>
         Assert.Contains(Segments(node), path => Rot.FlipFirst(node.Files, path, Encoding.ASCII.GetBytes($"<{key}>")));
 
