@@ -38,6 +38,7 @@ internal sealed class CheckpointDriver(
     private Revision _revisionAtLastCheck;
     private long _mostMemorySinceTrim;
     private bool _mayLackRoot;
+    private bool _hasBegunSinceCheck;
     private volatile bool _isOverLimit;
     private volatile bool _isWanted;
     private volatile bool _isCheckDue;
@@ -65,7 +66,7 @@ internal sealed class CheckpointDriver(
     public void Want() => _isWanted = true;
 
     /// <summary>
-    /// Requests the periodic check of whether the member is idle and has values to save in a checkpoint. Thread-safe.
+    /// Requests the periodic check of whether the member has time for a checkpoint, and something to save. Thread-safe.
     /// </summary>
     public void Check() => _isCheckDue = true;
 
@@ -104,8 +105,8 @@ internal sealed class CheckpointDriver(
 
         var isWanted = _isWanted;
         _isWanted = false;
-        var hasIdleValuesToSave = RunCheckIfDue(machine);
-        BeginIfDue(isWanted: hasIdleValuesToSave || isWanted);
+        var hasStateToSave = RunCheckIfDue(machine);
+        BeginIfDue(isWanted: hasStateToSave || isWanted);
         return true;
     }
 
@@ -130,6 +131,7 @@ internal sealed class CheckpointDriver(
 
         // Segments alone free the memory of values. A root that is larger than they are would make puts wait longer.
         _mayLackRoot = !needsRoot && snapshots.NewestBytes > stats.UnflushedBytes;
+        _hasBegunSinceCheck = true;
         if (!_mayLackRoot)
         {
             _schedule.Begun(applied);
@@ -152,7 +154,7 @@ internal sealed class CheckpointDriver(
     private bool IsReclaimDue(StateMachine machine) =>
         machine.HasCompactedSinceCheckpoint || (machine.HasSegmentsToRewrite && snapshots.MayRewrite);
 
-    // Returns whether the member is idle and has values to save.
+    // Returns whether the member has time for a checkpoint, and values or a root to save.
     private bool RunCheckIfDue(StateMachine machine)
     {
         if (!_isCheckDue)
@@ -179,6 +181,9 @@ internal sealed class CheckpointDriver(
             trimMemory?.Invoke();
         }
 
-        return isIdle && (_mayLackRoot || machine.Stats.UnflushedBytes >= machine.Options.SegmentBytes / IdleShare);
+        // Until a root lists the new segments, recovery depends on the WAL alone. So save one as soon as a burst ends.
+        var isRootDue = _mayLackRoot && !_hasBegunSinceCheck;
+        _hasBegunSinceCheck = false;
+        return isRootDue || (isIdle && machine.Stats.UnflushedBytes >= machine.Options.SegmentBytes / IdleShare);
     }
 }

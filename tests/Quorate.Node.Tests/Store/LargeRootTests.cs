@@ -18,8 +18,9 @@ public sealed class LargeRootTests : IDisposable
     private string NewestRoot => Rot.FilesOf(Node, "snapshots", ".snap").Max(StringComparer.Ordinal)!;
 
     [Fact]
-    public void A_burst_frees_memory_without_a_root_and_an_idle_member_then_saves_one()
+    public void A_burst_frees_memory_without_a_root_and_one_is_saved_afterwards_despite_a_heartbeat_writer()
     {
+        const int BeatsMax = 20, TicksPerBeat = 20;
         StartWithLeases(members: 1);
         var root = NewestRoot;
 
@@ -27,7 +28,12 @@ public sealed class LargeRootTests : IDisposable
         PutUntilNextSegment();
 
         Assert.Equal(root, NewestRoot);
-        _cluster.Until(Node.HasCurrentRoot, ticksMax: Minute / 10);
+        for (var beats = 0; NewestRoot == root; beats++)
+        {
+            Assert.True(beats < BeatsMax, "No root was saved.");
+            Run(_cluster, PutOf(_keys++, bytes: 1));
+            _cluster.Tick(TicksPerBeat);
+        }
     }
 
     [Fact]
