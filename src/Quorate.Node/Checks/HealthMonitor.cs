@@ -88,12 +88,6 @@ internal sealed class HealthMonitor(
             _extraTick = Immediately;
         }
 
-        // Every member may have to make its puts wait for this peer, or let them continue.
-        if (vitals.IsFreeingDisk != (before?.IsFreeingDisk ?? false))
-        {
-            _extraTick = Immediately;
-        }
-
         if (core.Config.Config.Contains(vitals.Member))
         {
             _reports = [.. _reports.Where(known => known.Vitals.Member != vitals.Member), (vitals, context.Clock.Now)];
@@ -143,7 +137,7 @@ internal sealed class HealthMonitor(
     {
         var now = context.Clock.Now;
         var isExtra = now < _nextTick;
-        var hasNews = now >= _extraTick || Space.Disk.IsShort != _wasShortOfSpace || Space.HasNews;
+        var hasNews = now >= _extraTick || (Space.Disk.IsShort && !_wasShortOfSpace) || Space.HasNews;
         if (state.FeatureLevel < AlarmTable.LevelOfAllKinds)
         {
             CompactWithoutReports(proposals);

@@ -29,11 +29,8 @@ internal sealed record Vitals
     /// </summary>
     public bool IsFirstContact { get; init; }
 
-    /// <summary>Whether the sender's free disk space is below the reserve, and no compaction is freeing it.</summary>
+    /// <summary>Whether the sender's free disk space is below the reserve.</summary>
     public bool IsShortOfSpace { get; init; }
-
-    /// <summary>Whether the sender's free disk space is below the reserve, but a compaction is freeing it.</summary>
-    public bool IsFreeingDisk => DiskHeadroomBytes == 0 && !IsShortOfSpace;
 
     /// <summary>Whether the sender's store uses so much memory that puts must stop.</summary>
     public bool IsShortOfMemory { get; init; }

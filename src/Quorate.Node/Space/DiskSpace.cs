@@ -47,7 +47,6 @@ internal sealed class DiskSpace(
     private bool _isCheckpointing;
     private bool _isCheckpointOutOfSpace;
     private volatile DiskUsage? _usage;
-    private volatile DiskPressure _pressure;
     private volatile bool _isShort;
     private volatile bool _hasReserve = true;
 
@@ -76,8 +75,8 @@ internal sealed class DiskSpace(
     /// <summary>The last disk measurement; null if there is none. Thread-safe.</summary>
     public DiskUsage? Usage => _usage;
 
-    /// <summary>How aggressively the member should free disk space. Thread-safe.</summary>
-    public DiskPressure Pressure => _pressure;
+    /// <summary>How aggressively the member should free disk space.</summary>
+    public DiskPressure Pressure { get; private set; }
 
     /// <summary>The free space, including the space that the ballast file reserves.</summary>
     public long AvailableBytes { get; private set; }
@@ -199,7 +198,7 @@ internal sealed class DiskSpace(
         _measured = (Now, wal.WrittenBytes);
         if (measure?.Invoke() is not { TotalBytes: > 0 } disk)
         {
-            _pressure = DiskPressure.None;
+            Pressure = DiskPressure.None;
             wal.Limit(growthBytesMax: null, shedsPrepared: false);
             return;
         }
@@ -218,7 +217,7 @@ internal sealed class DiskSpace(
         {
             UsableBytes = _headroomBytes + reserve,
         };
-        _pressure = ComputePressure(isStalled);
+        Pressure = ComputePressure(isStalled);
         if (!isStalled)
         {
             _walUnstalledTick = Now;

@@ -19,9 +19,6 @@ internal sealed class SpaceMonitor(
     // How many election timeouts a compaction gets to show its effect.
     private const int SettlingElections = 2;
 
-    // How many election timeouts puts may wait for disk space. That is enough for a second compaction.
-    private const int DiskWaitElections = 2 * SettlingElections;
-
     private readonly RetentionClock _retention = new(context.Options.History, context.Options.Ticks);
     private readonly Lock _gate = new();
     private readonly List<SpaceRequest> _waiting = [];
@@ -38,9 +35,6 @@ internal sealed class SpaceMonitor(
     // The effect of a compaction shows only later. The next one waits until then, or until the store has grown back.
     private (long UntilTick, long Revisions) _memorySettling;
     private (long UntilTick, long Bytes, HistoryFloors Floors) _diskSettling;
-
-    // A disk that is below its reserve counts as short only from this tick on, which gives compactions time to free it.
-    private long _diskShortTick;
     private NodeId? _asking;
     private long _leaderlessTick, _longExpired;
     private bool _hasGrownByPuts;
@@ -83,8 +77,6 @@ internal sealed class SpaceMonitor(
 
     // The values of an in-memory store are freed by a checkpoint.
     private bool IsFreeingValues => context.Options.InMemory && IsReclaimingDisk();
-
-    private bool IsDiskSettling => context.Clock.Now < _diskSettling.UntilTick || IsReclaimingDisk();
 
     private long StepBytes =>
         Math.Min(Limits.QuotaBytes, Math.Max(_measured.HeadroomBytes, HeadroomBytesMin)) / SpacePolicy.StepShare;
@@ -147,11 +139,6 @@ internal sealed class SpaceMonitor(
             _leaderlessTick = now;
         }
 
-        if (Disk is { Usage: not null, IsShort: false })
-        {
-            _diskShortTick = now + (DiskWaitElections * context.Options.ElectionTicks);
-        }
-
         var hasMeasured = _retention.Tick(root.Revision, now);
         IsNewlyExpired = (hasMeasured || IsNewlyExpired) && core.Leader == context.Self
             && _retention.Expired > Math.Max(root.LastCompaction.Value, Revision.Empty.Value);
@@ -172,19 +159,12 @@ internal sealed class SpaceMonitor(
             Volatile.Write(ref _quotaBytes, Math.Max(_quotaBytes, DefaultQuota.OnDisk(size)));
         }
 
-        var isBelowReserve = Disk.IsShort;
-        if (isBelowReserve && !CanFreeDisk(root))
-        {
-            // The shortage now stands until it ends, so that a later compaction does not clear the alarm.
-            _diskShortTick = 0;
-        }
-
         return report with
         {
             QuotaBytes = _quotaBytes,
             MemoryLimitBytes = Memory.LimitBytes,
-            DiskHeadroomBytes = isBelowReserve ? 0 : Disk.Usage?.HeadroomBytes ?? long.MaxValue,
-            IsShortOfSpace = isBelowReserve && context.Clock.Now >= _diskShortTick,
+            DiskHeadroomBytes = Disk.Usage?.HeadroomBytes ?? long.MaxValue,
+            IsShortOfSpace = Disk.IsShort,
             IsShortOfMemory = Memory.IsShort,
             HasSetRetention = !context.Options.HasDefaultHistory,
         };
@@ -208,10 +188,6 @@ internal sealed class SpaceMonitor(
             MemoryBytes = cluster.All.Min(static report => report.MemoryLimitBytes),
             DiskBytes = headroom == long.MaxValue ? headroom : size + headroom,
             CompactsEarly = !cluster.All.Any(static report => report.HasSetRetention),
-
-            // Below this feature level, there are no regular rounds that would end the wait.
-            AwaitsDiskSpace = headroom == 0 && cluster.All.Any(static report => report.IsFreeingDisk)
-                && root.FeatureLevel >= AlarmTable.LevelOfAllKinds,
         };
         _hasGrownByPuts = !view.Alarms.StopsPuts && HasGrownByPuts(size, live);
 
@@ -256,18 +232,6 @@ internal sealed class SpaceMonitor(
                 _memorySettling = (settledTick, revisions);
             }
         }
-    }
-
-    // Whether a compaction is freeing this member's disk, or is about to. On a full disk, puts must stop at once.
-    private bool CanFreeDisk(StoreRoot root)
-    {
-        if (Disk.Pressure == DiskPressure.Full || Disk.Usage is not { } disk)
-        {
-            return false;
-        }
-
-        var budget = BudgetOf(root);
-        return IsDiskSettling || SpacePolicy.CompactsFor(budget, ResourceUse.OfDisk(budget, disk));
     }
 
     // An upper bound on the memory of the history that a set retention or a prefix's policy keeps.
@@ -322,7 +286,8 @@ internal sealed class SpaceMonitor(
         // A store that is above its threshold after that has grown back, in however few revisions.
         var isMemorySettled = now >= _memorySettling.UntilTick || revisions >= _memorySettling.Revisions
             || (Memory.IsFreeing && !IsFreeingValues);
-        var isDiskSettled = !IsDiskSettling || root.SizeBytes >= _diskSettling.Bytes;
+        var isDiskSettled =
+            (now >= _diskSettling.UntilTick && !IsReclaimingDisk()) || root.SizeBytes >= _diskSettling.Bytes;
         return new SpaceUsage(BudgetOf(root), cluster, context.Self)
         {
             Leads = core.Leader == context.Self,

@@ -66,18 +66,13 @@ internal static class SpacePolicy
         return actions;
     }
 
-    /// <summary>Decides whether a write fits the quota, and whether it must wait for disk space.</summary>
+    /// <summary>Decides whether a write fits the quota.</summary>
     /// <param name="root">The store.</param>
     /// <param name="limits">The cluster's limits; null if this member does not track them.</param>
     /// <param name="ownQuota">This member's quota. The leader raises the alarm for a member with a smaller one.</param>
     /// <param name="bytes">The size of the write.</param>
     public static QuotaVerdict CheckQuota(StoreRoot root, SpaceLimits? limits, long ownQuota, long bytes)
     {
-        if (limits is { AwaitsDiskSpace: true } && !root.Tables.Alarms.StopsPuts)
-        {
-            return QuotaVerdict.Wait;
-        }
-
         var size = root.SizeBytes + bytes;
         if (limits is not null && size >= limits.QuotaBytes && CanFreeQuota(root, limits, bytes))
         {
@@ -116,13 +111,9 @@ internal static class SpacePolicy
 
     /// <summary>Whether a member that has reached this memory threshold would compact the history.</summary>
     public static bool CompactsForMemory(SpaceBudget budget, long threshold) =>
-        CompactsFor(budget, ResourceUse.OfMemory(used: threshold, threshold));
-
-    /// <summary>Whether a member would compact the history for a resource that is used this much.</summary>
-    public static bool CompactsFor(SpaceBudget budget, ResourceUse use) =>
         budget.Limits.CompactsEarly
         && !budget.Root.Tables.Alarms.StopsWrites
-        && ForResource(budget, use, NodeId.None) is not null;
+        && ForResource(budget, ResourceUse.OfMemory(used: threshold, threshold), NodeId.None) is not null;
 
     /// <summary>A lower bound on the history that would be compacted for writes that need its space.</summary>
     public static long SurelyFreeable(StoreRoot root, SpaceLimits limits)

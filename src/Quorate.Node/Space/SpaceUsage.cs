@@ -19,11 +19,7 @@ internal enum Resource
 /// <param name="InMemory">Whether values take memory too.</param>
 internal sealed record SpaceLimits(
     long QuotaBytes = long.MaxValue, long MemoryBytes = long.MaxValue, long DiskBytes = long.MaxValue,
-    bool CompactsEarly = false, bool InMemory = false)
-{
-    /// <summary>Whether no majority has disk space until a compaction has freed some.</summary>
-    public bool AwaitsDiskSpace { get; init; }
-}
+    bool CompactsEarly = false, bool InMemory = false);
 
 /// <summary>A write that does not fit.</summary>
 /// <param name="Prefix">The limited prefix whose share it exceeds; null for the store's quota or a user's part.</param>

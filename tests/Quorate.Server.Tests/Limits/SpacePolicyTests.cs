@@ -415,17 +415,6 @@ public sealed class SpacePolicyTests : IApplySink, IDisposable
         Assert.Equal(expected, Decide(usage => usage with { ExpiredRevision = _store.CurrentRevision.Value }));
     }
 
-    [Fact]
-    public void Write_waits_while_disk_space_is_being_freed_unless_an_alarm_rejects_it()
-    {
-        var limits = _limits with { AwaitsDiskSpace = true };
-        Assert.Equal(QuotaVerdict.Wait, SpacePolicy.CheckQuota(_store.Board.Current, limits, Quota, Unit));
-
-        Apply(new AlarmCommand(new(1, AlarmKind.NoSpace), IsRaised: true));
-
-        Assert.Equal(QuotaVerdict.Fits, SpacePolicy.CheckQuota(_store.Board.Current, limits, Quota, Unit));
-    }
-
     private static ClusterConfig Config => new([new(1), new(2), new(3)], [], []);
 
     private static byte[] Bytes(string text) => Encoding.UTF8.GetBytes(text);
