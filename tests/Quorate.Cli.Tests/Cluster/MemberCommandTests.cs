@@ -152,7 +152,8 @@ public sealed class MemberCommandTests
     {
         const string Drain = "/members/00000000000000b2/drain";
         await using var node = await FakeCluster.StartAsync(($"POST {Drain}", 200, ""), ($"DELETE {Drain}", 200, ""));
-        using var command = LongRun.StartAt(node.Endpoint, ["member", "remove", "n2", "--drain", "20m"]);
+        using var command = LongRun.StartAt(
+            node.Endpoint, ["member", "remove", "n2", "--drain", "20m"], environment: []);
         await Wait.UntilAsync(() => FakeCluster.Changes(node).Length > 0);
 
         var run = await command.StopAsync();

@@ -31,7 +31,7 @@ internal sealed class LiveShell : IAsyncDisposable
             RawIn = new Input(this),
             OutputIsTerminal = IsTerminal,
             IsInteractive = IsTerminal,
-            Environment = name => name == "TERM" ? "xterm" : name == variable ? "1" : null,
+            Environment = TestRun.EnvironmentOf([.. TestRun.LongTimeouts, "TERM=xterm", $"{variable}=1"]),
             ReadKey = () => new TypedKeys($"{_typed.Take()}").Read(),
         };
         string[] words = ["shell", "--endpoints", node.Endpoint];

@@ -11,7 +11,7 @@ internal sealed class LongRun : IDisposable
     private readonly SharedOutput _error = new();
     private readonly Task<int> _exit;
 
-    private LongRun(string[] words, string input, bool isTerminal = false)
+    private LongRun(string[] words, string input, string[] environment, bool isTerminal = false)
     {
         var context = new CliContext
         {
@@ -21,7 +21,7 @@ internal sealed class LongRun : IDisposable
             RawIn = new MemoryStream(Encoding.UTF8.GetBytes(input)),
             OutputIsTerminal = isTerminal,
             IsInteractive = false,
-            Environment = name => isTerminal && name == "TERM" ? "xterm" : null,
+            Environment = TestRun.EnvironmentOf(environment),
             OnStop = stop => _stop.Token.Register(stop),
         };
         _exit = Task.Factory.StartNew(
@@ -33,14 +33,16 @@ internal sealed class LongRun : IDisposable
 
     public static LongRun Start(RealNode node, params string[] words) => StartWith(node, "", words);
 
-    public static LongRun StartAt(string endpoint, string[] words) => new(["--endpoints", endpoint, .. words], "");
+    /// <summary>Starts a command at an endpoint, with long timeouts unless other variables are given.</summary>
+    public static LongRun StartAt(string endpoint, string[] words, string[]? environment = null) =>
+        new(["--endpoints", endpoint, .. words], "", environment ?? TestRun.LongTimeouts);
 
     /// <summary>Starts a command with the given standard input.</summary>
     public static LongRun StartWith(RealNode node, string input, params string[] words) =>
-        new(["--endpoints", node.Endpoint, .. words], input);
+        new(["--endpoints", node.Endpoint, .. words], input, TestRun.LongTimeouts);
 
     public static LongRun StartOnTerminal(RealNode node, params string[] words) =>
-        new(["--endpoints", node.Endpoint, .. words], "", isTerminal: true);
+        new(["--endpoints", node.Endpoint, .. words], "", [.. TestRun.LongTimeouts, "TERM=xterm"], isTerminal: true);
 
     /// <summary>Waits until the command has printed the text.</summary>
     public Task AwaitAsync(string text) => AwaitAsync(_output, text);

@@ -9,6 +9,10 @@ internal sealed record TestRun(int ExitCode, string Out, string Error)
     /// <summary>Variables for a command that calls a real node, so that its timeouts only detect a hang.</summary>
     public static readonly string[] LongTimeouts = ["QUORATE_COMMAND_TIMEOUT=60s", "QUORATE_DIAL_TIMEOUT=60s"];
 
+    /// <summary>Returns a lookup for variables that are given as <c>NAME=VALUE</c>.</summary>
+    public static Func<string, string?> EnvironmentOf(string[] variables) => name =>
+        variables.Select(static variable => variable.Split('=', 2)).FirstOrDefault(pair => pair[0] == name)?[1];
+
     /// <summary>Runs a command line.</summary>
     /// <param name="args">The arguments after <c>quorate</c>.</param>
     /// <param name="terminal">Whether the output is a terminal, which is an xterm by default.</param>
@@ -39,9 +43,7 @@ internal sealed record TestRun(int ExitCode, string Out, string Error)
             RawIn = new MemoryStream(input ?? []),
             OutputIsTerminal = terminal,
             IsInteractive = interactive,
-            Environment = name => environment.Append("TERM=xterm")
-                .Select(variable => variable.Split('=', 2))
-                .FirstOrDefault(pair => pair[0] == name)?[1],
+            Environment = EnvironmentOf([.. environment, "TERM=xterm"]),
             WindowSize = () => (columns, 24),
             Called = called,
             ShowsElapsedTime = false,
