@@ -126,6 +126,33 @@ public sealed class ValueRepairTests
     }
 
     [Fact]
+    public void Repair_needs_no_snapshot_if_the_peers_have_compacted_only_a_value_that_no_entry_needs()
+    {
+        using var cluster = Filled(3);
+        var victim = cluster.Follower;
+        victim.IsBackgroundPaused = true;
+        Damage(victim, key: 3);
+        Damage(victim, key: 4);
+        Assert.Throws<DamageException>(() => Get(victim, 4));
+        Run(cluster, PutOf(4));
+        var overwrittenAt = cluster.Leader.Member.Machine.CurrentRevision.Value;
+        Run(cluster, KeepValue);
+        Run(cluster, new CompactCommand(overwrittenAt));
+        cluster.Tick(20);
+        Assert.True(((IHostedMember)victim.Host).IsApplyBlocked);
+
+        // Apply stays paused at the entry that needs key 3, so that the health checks see the result of the repair.
+        victim.IsApplyPaused = true;
+        victim.IsBackgroundPaused = false;
+        cluster.Tick(Minute);
+        victim.IsApplyPaused = false;
+        cluster.UntilSettled();
+
+        Assert.Equal((cluster.Leader.Member.Machine.Hash, 0), (victim.Member.Machine.Hash, victim.StepsTaken));
+        AssertHasAll(victim);
+    }
+
+    [Fact]
     public void Leader_that_needs_a_snapshot_hands_over_so_that_a_damaged_follower_can_get_one_first()
     {
         using var cluster = Filled(3, snapshotCount: 20);
