@@ -14,5 +14,12 @@ jobs:
     uses: ./.github/workflows/stages.yml
     with:
       stages: >-
-        ["archives", "laptop", "wine", "seeds", "mutants", "fuzz", "timing", "prefix", "full-dashboard", "long-faults",
+        ["archives", "laptop", "wine", "mutants", "fuzz", "timing", "prefix", "full-dashboard", "long-faults",
         "frequent-gc", "clients", "bench", "instructions"]
+
+  # As a whole, this stage can take longer than the six hours that a job may run.
+  seeds:
+    uses: ./.github/workflows/stages.yml
+    with:
+      stages: '["seeds"]'
+      seeds-parts: '["1/4", "2/4", "3/4", "4/4"]'

@@ -8,6 +8,10 @@ on:
         description: A JSON array. Each element names the stages for one machine.
         type: string
         required: true
+      seeds-parts:
+        description: A JSON array of values for SEEDS_PART. Each gets its own machine.
+        type: string
+        default: '["1/1"]'
 
 permissions:
   contents: read
@@ -18,6 +22,7 @@ jobs:
       fail-fast: false
       matrix:
         stages: ${{ fromJSON(inputs.stages) }}
+        seeds-part: ${{ fromJSON(inputs.seeds-parts) }}
     runs-on: ubuntu-24.04
     timeout-minutes: 360
     steps:
@@ -37,12 +42,13 @@ jobs:
         run: sudo -E env "PATH=$PATH" xargs .ci/run <<<"$STAGES"
         env:
           STAGES: ${{ matrix.stages }}
+          SEEDS_PART: ${{ matrix.seeds-part }}
       - run: sudo chown -R "$USER" artifacts
         if: failure()
       - uses: actions/upload-artifact@v4
         if: failure()
         with:
-          name: logs ${{ matrix.stages }}
+          name: logs ${{ matrix.stages }} ${{ strategy.job-index }}
           path: |
             artifacts/**/*.log
             artifacts/**/*.trx
