@@ -6,8 +6,8 @@ namespace Quorate.Simulator;
 /// Deletes a follower's log while only that follower and the leader hold the latest acknowledged writes. The leader
 /// then crashes before it can replicate them again. If the follower now voted or campaigned as if its log had always
 /// been empty, those writes would be lost. Sometimes the follower also loses the newer of the two slots on disk that
-/// store its term and vote. It must then not start until that slot is restored. Sometimes it loses only the newest
-/// files of its log, so that the rest looks like a complete log.
+/// store its term and vote. It must then not start with an empty log until that slot is restored. Sometimes it loses
+/// only the newest files of its log, so that the rest looks like a complete log.
 /// </summary>
 internal sealed class LogLoss(SimCluster cluster, SimRandom random)
 {

@@ -117,16 +117,17 @@ internal sealed partial class SimNode
     }
 
     /// <summary>
-    /// Restores the copy of the term and vote that <c>TryLoseLog</c> destroyed. The copy is still current, because the
-    /// member exited at startup without changing anything.
+    /// Restores the copy of the term and vote that <c>TryLoseLog</c> zeroed, unless the member has written a new one.
+    /// It does that if a checkpoint covers the lost part of its log, because it can then start.
     /// </summary>
     public void FindSlot()
     {
-        if (_lostSlot is var (file, at, content))
+        if (_lostSlot is var (file, at, content) && !file.Cached.Slice(at, PageBytes).ContainsAnyExcept((byte)0))
         {
             file.Rot(at, content);
-            _lostSlot = null;
         }
+
+        _lostSlot = null;
     }
 
     /// <summary>Records that a file on this machine's disk has just been damaged.</summary>
