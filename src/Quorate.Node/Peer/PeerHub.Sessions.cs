@@ -479,7 +479,7 @@ public sealed partial class PeerHub
             _linkEvents.AddDown(link.Id, rejected: true);
         }
 
-        if (link.IsForgettable)
+        if (link.IsForgettable(_removed))
         {
             Volatile.Write(ref _links, Array.FindAll(_links, other => other != link));
         }

@@ -549,7 +549,7 @@ public sealed partial class PeerHub
         [
             .. _groups.SelectMany(static group => group.Removed).Where(id => Find(id)?.Info is null),
         ];
-        Volatile.Write(ref _links, Array.FindAll(_links, static link => !link.IsForgettable));
+        Volatile.Write(ref _links, Array.FindAll(_links, link => !link.IsForgettable(_removed)));
     }
 
     // Needs no lock, because the _links array (sorted by id) is only ever replaced as a whole.

@@ -129,8 +129,14 @@ internal sealed class PeerLink(NodeId id, PeerOutput output, RedialTimer redial,
     /// <summary>The build that the peer ran when it was last connected; null if it never was.</summary>
     public string? Build { get; private set; }
 
-    /// <summary>Whether this record can be dropped: the peer is neither configured nor connected.</summary>
-    public bool IsForgettable => Info is null && Dialed is null && Accepted is null;
+    /// <summary>
+    /// Whether this record can be dropped: the peer is neither configured nor connected, and no promise of it matters.
+    /// It may be a member although our configuration lacks it, because we may be behind or have lost our log. Its
+    /// promises are then the only proof against an old copy of it.
+    /// </summary>
+    /// <param name="removed">The members that are known to have been removed.</param>
+    public bool IsForgettable(IReadOnlyList<NodeId> removed) =>
+        Info is null && Dialed is null && Accepted is null && (Promises.ToArray() is [] || removed.Contains(Id));
 
     /// <summary>
     /// The URLs to dial, in order: those in the configuration, the fallback URLs from <c>AddHints</c>, and those in the

@@ -262,6 +262,23 @@ public sealed class PeerHubSuccessionTests
         Assert.Equal(["n2 up", "n2 down", "n2 went back"], one.News);
     }
 
+    [Fact]
+    public void Member_that_does_not_know_its_peers_yet_rejects_an_old_copy_after_the_original_has_disconnected()
+    {
+        var one = new HubMember(_network, 1);
+        var original = Process(boot: 10, one);
+        _network.Tick(10, one, original);
+        original.Link.SendNow(new Message.VoteResponse(original.Info.Id, one.Info.Id, new Term(5), Granted: true));
+        original.Hub.Close();
+        _network.Run();
+
+        var copy = Process(boot: 11, one, "http://copy:2380");
+        _network.Tick(10, one, copy);
+
+        Assert.False(one.Hub.IsUp(copy.Info.Id));
+        Assert.Contains("told that it went back", copy.News);
+    }
+
     [Theory]
     [InlineData(3UL)]
     [InlineData(1UL)]
