@@ -279,6 +279,23 @@ public sealed class PeerHubSuccessionTests
         Assert.Contains("told that it went back", copy.News);
     }
 
+    [Fact]
+    public void Promises_of_a_peer_outside_the_configuration_are_kept_until_it_is_removed()
+    {
+        var one = new HubMember(_network, 1);
+        var two = Process(boot: 10, one);
+        _network.Tick(10, one, two);
+        two.Link.SendNow(new Message.VoteResponse(two.Info.Id, one.Info.Id, new Term(5), Granted: true));
+        two.Hub.Close();
+        _network.Run();
+
+        one.Link.SetStanding(invited: [], removed: []);
+        Assert.Single(one.Hub.PromisesOf(two.Info.Id));
+
+        one.Link.SetStanding(invited: [], removed: [two.Info.Id]);
+        Assert.Empty(one.Hub.PromisesOf(two.Info.Id));
+    }
+
     [Theory]
     [InlineData(3UL)]
     [InlineData(1UL)]
