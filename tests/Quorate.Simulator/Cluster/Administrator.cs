@@ -86,7 +86,7 @@ internal sealed class Administrator(SimCluster cluster, SimRandom random)
     /// <summary>Discards a member's data, and replaces it with a new member on the same machine.</summary>
     public void Replace(SimNode machine)
     {
-        var (lost, others) = (machine.LastSelf, cluster.Nodes.FindAll(node => node != machine));
+        var (lost, others) = (machine.Member!.Self, cluster.Nodes.FindAll(node => node != machine));
         machine.Reset(isAlone: false);
         _last = null;
         cluster.RunUntil(IsReplaced, ReplacementTimeouts * cluster.Plan.ElectionTimeoutUs, "replacement of a member");

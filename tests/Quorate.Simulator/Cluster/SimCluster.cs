@@ -435,8 +435,7 @@ internal sealed class SimCluster : IDisposable
         }
     }
 
-    // Follows the troubleshooting guide if damage has blocked a quorum, or has left a member without its term and vote.
-    // Returns false if it has blocked every member.
+    // Follows the troubleshooting guide if damage has blocked a quorum. Returns false if it has blocked every member.
     private bool TryRecover(IReadOnlyList<SimNode> core)
     {
         try
@@ -456,12 +455,6 @@ internal sealed class SimCluster : IDisposable
             }
 
             _administrator.Replace(first);
-            return TryRecover(core);
-        }
-        catch (CheckerException failure)
-            when (failure.Checker == "Liveness" && core.FirstOrDefault(node => node.NeedsReplacement()) is { } lost)
-        {
-            _administrator.Replace(lost);
             return TryRecover(core);
         }
     }

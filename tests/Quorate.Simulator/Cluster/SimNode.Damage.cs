@@ -21,9 +21,6 @@ internal sealed partial class SimNode
     // Whether a sector of this machine's disk was corrupted, or its log was lost.
     private bool _isDamaged;
 
-    // Whether the last process that exited by itself reported that damage.
-    private bool _lastStopWasForDamage;
-
     /// <summary>Whether the simulator has ever damaged a file of this machine.</summary>
     public bool IsDamaged => _isDamaged;
 
@@ -45,23 +42,6 @@ internal sealed partial class SimNode
     /// <summary>Whether the node may still have a corrupt value file (segment) that it has not repaired.</summary>
     public bool HasDamagedSegments() => _rotted.Any(SimDisk.IsSegment)
         && (!IsUp || Member!.Corruption is not null || (HasRottedSegment && StoreRot.MayBeDamaged(Disk, Member)));
-
-    /// <summary>
-    /// Whether the node is down with damaged files and a torn slot. Its term and vote are then uncertain, so it may not
-    /// start with an empty log, and an operator must replace it; see docs/raft/lost-log.md.
-    /// </summary>
-    public bool NeedsReplacement()
-    {
-        if (IsUp || !_lastStopWasForDamage)
-        {
-            return false;
-        }
-
-        var files = new SimFileSystem(Disk.Copy(), new SimProcess(), new DiskFaults(_random, new FaultTable()));
-        using var directory = DataDirectory.OpenUnchanged(files, "/data");
-        using var slots = StateSlots.Open(files, directory.WalPath, directory.Identity.Log);
-        return slots.IsOneBad;
-    }
 
     /// <summary>Flips a bit in a stored value, a segment's index or a checkpoint's metadata file.</summary>
     public void RotCheckpoint(FaultKind kind)

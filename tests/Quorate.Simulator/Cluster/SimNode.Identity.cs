@@ -29,9 +29,6 @@ internal sealed partial class SimNode
     /// <summary>Whether the node is running and belongs to no cluster.</summary>
     public bool IsFree => IsUp && Member!.NodeState == NodeState.Unconfigured;
 
-    /// <summary>The member ID of the node's latest process, which may have ended.</summary>
-    public NodeId LastSelf { get; private set; }
-
     // The checker that observes this machine. Null while the machine is exempt from checks, because it is in a separate
     // cluster or runs on an old copy of its disk.
     private ClusterChecker? Watched => IsForeign || IsBack ? null : _cluster.Checker;
@@ -122,7 +119,6 @@ internal sealed partial class SimNode
 
     private void NoteCluster(Member member)
     {
-        LastSelf = member.Self;
         var cluster = member.Status().ClusterId;
         _cluster.Id = Begins == Beginning.Listed && _cluster.Id == UInt128.Zero ? cluster : _cluster.Id;
         IsForeign = cluster != UInt128.Zero && cluster != _cluster.Id;

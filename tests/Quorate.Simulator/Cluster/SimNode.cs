@@ -539,8 +539,7 @@ internal sealed partial class SimNode : ISimHost, ISimLogDiskOwner, IDisposable
         // An injected read error can show up as damage: startup skips a snapshot that it cannot read, and throws
         // DamageException if it needed that snapshot.
         var isPassedOver = fault is DamageException && Member is null && DiskFaults.FailedReads > _failedReadsBefore;
-        _lastStopWasForDamage = IsForDamage(fault);
-        if (!isPassedOver && !_lastStopWasForDamage && !DiskFaults.HasCaused(fault))
+        if (!isPassedOver && !IsForDamage(fault) && !DiskFaults.HasCaused(fault))
         {
             throw new CheckerException(
                 "Availability", $"node {Number} stopped, and not for a fault of its disk: {fault}");
