@@ -30,6 +30,23 @@ public sealed partial class DataDirectory
     }
 
     /// <summary>
+    /// Reads the state that can still be trusted after damage. The term and vote come from the WAL's slots. If one slot
+    /// is invalid, they come from the WAL itself, provided that it passes the checks of a normal startup.
+    /// </summary>
+    /// <returns>Null if the latest term and vote may have been lost.</returns>
+    /// <exception cref="StorageException">The remaining files cannot be read either.</exception>
+    internal LogRemains? ReadRemains()
+    {
+        if (Wal.ReadRemains(_files, WalPath, Identity.Log, GroupId.First) is { } left)
+        {
+            return left;
+        }
+
+        using var recovery = ReadLog();
+        return recovery.ToRemains();
+    }
+
+    /// <summary>
     /// Like <see cref="BeginAgain"/>, but the identity file keeps naming the damaged files until the member first has
     /// to write to its new log. Only a peer with an intact state causes such a write, and no vote or entry is
     /// acknowledged before it. If the member stops earlier, the next startup discards the empty log.

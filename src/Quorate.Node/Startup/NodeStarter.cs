@@ -309,7 +309,7 @@ internal static class NodeStarter
         }
         catch (DamageException damage) when (!damage.MayPass)
         {
-            if (FindRemains(seams.Files, directory) is not { } left)
+            if (FindRemains(directory) is not { } left)
             {
                 throw;
             }
@@ -321,11 +321,11 @@ internal static class NodeStarter
 
     // Returns what can still be read of a damaged log. Returns null if that fails, or if the member has no peer from
     // which it could get its data again.
-    private static LogRemains? FindRemains(IFileSystem files, DataDirectory directory)
+    private static LogRemains? FindRemains(DataDirectory directory)
     {
         try
         {
-            var left = Wal.ReadRemains(files, directory.WalPath, directory.Identity.Log, GroupId.First);
+            var left = directory.ReadRemains();
             var snapshot = directory.OpenSnapshotsUnchanged().List().FirstOrDefault();
             var config = snapshot is not null && snapshot.ConfigIndex > (left?.Config?.Index ?? LogIndex.Zero)
                 ? snapshot.Config

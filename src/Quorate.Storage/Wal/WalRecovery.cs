@@ -128,12 +128,20 @@ internal sealed partial class WalRecovery(IFileSystem files, string directory, L
         var isWhole = TryReadAll(slots.Newest);
         var config = _replay.Groups.FirstOrDefault(replay => replay.Id == group)?.ToRecovered().Configs.LastOrDefault();
 
-        // The last entry of a damaged log is unknown, so return an upper bound: the start of the next term. The current
-        // term comes from StateSlots, whose term is always up to date even when its last entry is not.
-        return new LogRemains(
-            newest.HardState,
-            isWhole ? newest.Last : new EntryId(newest.HardState.Term.Next, LogIndex.Zero),
-            config);
+        // The term comes from StateSlots, whose term is always up to date even when its last entry is not.
+        return new LogRemains(newest.HardState, isWhole ? newest.Last : AboveEntriesOf(newest.HardState), config);
+    }
+
+    /// <summary>
+    /// Like <see cref="ReadRemains"/>, but takes the first group's term and vote from the log that <see cref="Read"/>
+    /// has validated. Returns null if the log ends at a gap, because the missing file may have held a later term.
+    /// </summary>
+    public LogRemains? ToRemains()
+    {
+        var log = FirstGroup;
+        return FindEnd(_slots?.Newest).Kind == WalEndKind.Gap
+            ? null
+            : new LogRemains(log.HardState, AboveEntriesOf(log.HardState), log.Configs.LastOrDefault());
     }
 
     /// <summary>Closes the files, unless recovery was completed.</summary>
@@ -142,6 +150,9 @@ internal sealed partial class WalRecovery(IFileSystem files, string directory, L
         _segments.ForEach(static segment => segment.Dispose());
         _slots?.Dispose();
     }
+
+    // An upper bound for a log whose last entry is uncertain: the start of the next term.
+    private static EntryId AboveEntriesOf(HardState state) => new(state.Term.Next, LogIndex.Zero);
 
     // Reads the whole log. Returns true if it is intact and ends with the frame that `slot` records as durable.
     private bool TryReadAll(SlotState slot)

@@ -13,7 +13,7 @@ public sealed class MissingWalFileTests
         using var cluster = TestCluster.OfList(1);
         var node = cluster.UntilLed();
         var (path, key) = WriteIntoNextFile(cluster, node);
-        Kill(node);
+        node.Kill();
         node.Files.Rename(path, "moved");
 
         var message = Assert.Throws<DamageException>(() => node.Start()).Message;
@@ -32,7 +32,7 @@ public sealed class MissingWalFileTests
         cluster.UntilSettled();
         var node = cluster.Follower;
         var (path, key) = WriteIntoNextFile(cluster, node);
-        Kill(node);
+        node.Kill();
         node.Files.Delete(path);
 
         node.Start();
@@ -52,7 +52,7 @@ public sealed class MissingWalFileTests
         cluster.Write(cluster.UntilSettled(), "before");
         var nodes = cluster.Running.ToList();
         var unused = Path.Join(Folder, $"{2:x16}.wal");
-        nodes.ForEach(Kill);
+        nodes.ForEach(static node => node.Kill());
         foreach (var node in nodes)
         {
             EarlierSlots.Write(node.Files, Folder, EarlierSlots.Read(node.Files, Folder));
@@ -71,14 +71,6 @@ public sealed class MissingWalFileTests
         nodes[0].Stop();
         nodes[0].Start();
         Assert.Null(nodes[0].Member.Status().WalGap);
-    }
-
-    // Unlike a shutdown, this does not record the end of the WAL.
-    private static void Kill(TestNode node)
-    {
-        var disk = node.CopyDisk();
-        node.Stop();
-        node.PutDisk(disk);
     }
 
     // Returns the second WAL file of the node, and the first key in it.

@@ -191,6 +191,14 @@ internal sealed class TestNode(TestCluster cluster, int number, StartMember[] li
         _host = null;
     }
 
+    /// <summary>Ends the process. Unlike <c>Stop</c>, this does not record the end of the WAL.</summary>
+    public void Kill()
+    {
+        var disk = CopyDisk();
+        Stop();
+        PutDisk(disk);
+    }
+
     /// <summary>Requests a membership change. Returns an object that later receives the outcome.</summary>
     public Told Change(MemberChange change, int deadlineTicks = 1000, bool force = false)
     {
