@@ -12,7 +12,13 @@ public sealed partial class RaftCore
     /// Submits local proposals. The whole batch is appended (on a leader), marked for forwarding (on a follower), or
     /// rejected.
     /// </summary>
-    public StepOutcome Propose(IReadOnlyList<ProposalHeader> proposals)
+    public StepOutcome Propose(IReadOnlyList<ProposalHeader> proposals) => Submit(proposals, isUrgent: false);
+
+    /// <summary>
+    /// Like <see cref="Propose"/>, but a leader appends urgent proposals even if its backlog is full. The caller must
+    /// keep those few and small.
+    /// </summary>
+    internal StepOutcome Submit(IReadOnlyList<ProposalHeader> proposals, bool isUrgent)
     {
         ArgumentNullException.ThrowIfNull(proposals);
         foreach (var proposal in proposals)
@@ -25,7 +31,7 @@ public sealed partial class RaftCore
 
         if (_role is RoleState.Leader leader)
         {
-            if (CheckCanAppend(leader, proposals) is { } why)
+            if (CheckCanAppend(leader, proposals, isUrgent) is { } why)
             {
                 return StepOutcome.None with { Refused = why };
             }
@@ -52,7 +58,8 @@ public sealed partial class RaftCore
     private RefusalReason NoLeaderReason =>
         _log.Config.Voters.IsEmpty ? RefusalReason.Unconfigured : RefusalReason.NoLeader;
 
-    private RefusalReason? CheckCanAppend(RoleState.Leader leader, IReadOnlyList<ProposalHeader>? proposals = null)
+    private RefusalReason? CheckCanAppend(
+        RoleState.Leader leader, IReadOnlyList<ProposalHeader>? proposals = null, bool isUrgent = false)
     {
         var isTransferring = leader.StallTransferStartedAt != 0 || leader.Transfer is not null;
         if (isTransferring)
@@ -64,7 +71,7 @@ public sealed partial class RaftCore
         var unapplied = _log.BytesBetween(_applied, _log.LastIndex);
         var isOverloaded = IsOverLimit(unpersisted, _options.UnpersistedBytesMax, proposals)
             || IsOverLimit(unapplied, _options.UnappliedBytesMax, proposals);
-        return isOverloaded ? RefusalReason.Overloaded : null;
+        return isOverloaded && !isUrgent ? RefusalReason.Overloaded : null;
     }
 
     // Whether the backlog of unpersisted or unapplied bytes is too large to accept these proposals.

@@ -184,7 +184,7 @@ internal sealed class HealthMonitor(
         {
             _alarms.AddTo(proposals, cluster, own, view.Alarms, isExtra);
 
-            // The proposal to raise NOSPACE can be rejected under a heavy write load, so check again soon.
+            // The proposal to raise NOSPACE can be rejected while the WAL has no space, so check again soon.
             var lacksAlarm = cluster.LacksSpace && !view.Alarms.StopsPuts;
             if (lacksAlarm)
             {

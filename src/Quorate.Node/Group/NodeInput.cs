@@ -118,7 +118,11 @@ internal abstract record NodeInput
 /// <param name="DeadlineTick">The tick at which the proposal times out with an unknown outcome.</param>
 /// <param name="Waiter">Receives the outcome.</param>
 internal readonly record struct ProposalRequest(
-    ReadOnlyMemory<byte> Command, long DeadlineTick, IProposalWaiter Waiter);
+    ReadOnlyMemory<byte> Command, long DeadlineTick, IProposalWaiter Waiter)
+{
+    /// <summary>Whether the leader appends the command even if its backlog is full.</summary>
+    public bool IsUrgent { get; init; }
+}
 
 /// <summary>A read index request on its way to the node loop.</summary>
 internal readonly record struct ReadRequest(long DeadlineTick, IReadWaiter Waiter);

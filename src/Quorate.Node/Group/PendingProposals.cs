@@ -3,9 +3,14 @@ using Quorate.Mvcc;
 namespace Quorate.Node;
 
 /// <summary>
-/// Proposes commands of the node itself, and counts those in flight. Their outcome is ignored: the caller decides again
-/// from the store's state once they have ended.
+/// Proposes the node's own alarms and compactions, and counts those in flight. Their outcome is ignored: the caller
+/// decides again from the store's state once they have ended.
 /// </summary>
+/// <remarks>
+/// These commands bypass the leader's backlog limits, or a flood of puts could keep out the alarm that stops it. They
+/// stay few because callers wait while <see cref="Any"/> is true. Lease expiries must not bypass the limits, because
+/// renewals cannot.
+/// </remarks>
 internal sealed class PendingProposals(GroupContext context) : IProposalWaiter
 {
     private int _count;
@@ -16,7 +21,7 @@ internal sealed class PendingProposals(GroupContext context) : IProposalWaiter
     {
         Interlocked.Increment(ref _count);
         var deadline = context.Clock.Now + context.Options.ElectionTicks;
-        proposals.Enqueue(new ProposalRequest(CommandCodec.ToBytes(command, head), deadline, this));
+        proposals.Enqueue(new ProposalRequest(CommandCodec.ToBytes(command, head), deadline, this) { IsUrgent = true });
     }
 
     /// <inheritdoc/>

@@ -291,7 +291,7 @@ internal sealed partial class NodeLoop
         _requests.MergeRenewals(_turn.Proposals);
         while (_requests.TryGather(_turn.Proposals))
         {
-            var outcome = _core.Propose(_requests.Headers);
+            var outcome = _core.Submit(_requests.Headers, _requests.IsUrgent);
             if (outcome.Count > 0)
             {
                 _entries.Make(_requests.Headers, _requests.Payloads, outcome);

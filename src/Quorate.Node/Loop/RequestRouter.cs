@@ -54,6 +54,9 @@ internal sealed class RequestRouter
     /// <summary>The commands of the current batch.</summary>
     public IReadOnlyList<ReadOnlyMemory<byte>> Payloads => _payloads;
 
+    /// <summary>Whether the commands of the current batch are urgent. Either all of them are, or none.</summary>
+    public bool IsUrgent { get; private set; }
+
     /// <inheritdoc cref="RenewalBatcher.Merge"/>
     public void MergeRenewals(Queue<ProposalRequest> proposals) => _renewals.Merge(proposals);
 
@@ -66,8 +69,7 @@ internal sealed class RequestRouter
         _headers.Clear();
         _payloads.Clear();
         var bytes = 0;
-        while (asked.TryPeek(out var proposal)
-            && (_headers.Count == 0 || bytes + proposal.Command.Length <= ProposalBytesPerCall))
+        while (asked.TryPeek(out var proposal) && (_headers.Count == 0 || FitsInBatch(proposal, bytes)))
         {
             asked.Dequeue();
             if (ValidateBeforeProposing(proposal) is { } rejection)
@@ -80,6 +82,7 @@ internal sealed class RequestRouter
             _headers.Add(new ProposalHeader(id, EntryKind.Command, EntryRecord.SizeOf(proposal.Command.Length)));
             _payloads.Add(proposal.Command);
             bytes += proposal.Command.Length;
+            IsUrgent = proposal.IsUrgent;
         }
 
         return _headers.Count > 0;
@@ -213,6 +216,9 @@ internal sealed class RequestRouter
     /// <inheritdoc/>
     public override string ToString() =>
         $"{_waiters.Proposals.Count} proposals and {_waiters.Reads.Count} reads wait";
+
+    private bool FitsInBatch(in ProposalRequest proposal, int batchBytes) =>
+        proposal.IsUrgent == IsUrgent && batchBytes + proposal.Command.Length <= ProposalBytesPerCall;
 
     private RefusalReason? ValidateBeforeProposing(in ProposalRequest proposal)
     {
