@@ -126,22 +126,23 @@ internal sealed partial class WalRecovery(IFileSystem files, string directory, L
 
         var newest = Array.Find(slots.Newest.Groups, state => state.Group == group);
         var isWhole = TryReadAll(slots.Newest);
-        var config = _replay.Groups.FirstOrDefault(replay => replay.Id == group)?.ToRecovered().Configs.LastOrDefault();
+        var log = _replay.Groups.FirstOrDefault(replay => replay.Id == group)?.ToRecovered() ?? new();
 
-        // The term comes from StateSlots, whose term is always up to date even when its last entry is not.
-        return new LogRemains(newest.HardState, isWhole ? newest.Last : AboveEntriesOf(newest.HardState), config);
+        // The term in StateSlots is up to date even when its last entry is not, unless the file is an old copy.
+        var state = log.HardState.Term > newest.HardState.Term ? log.HardState : newest.HardState;
+        return new LogRemains(state, isWhole ? newest.Last : AboveEntriesOf(state), log.Configs.LastOrDefault());
     }
 
     /// <summary>
     /// Like <see cref="ReadRemains"/>, but takes the first group's term and vote from the log that <see cref="Read"/>
-    /// has validated. Returns null if the log ends at a gap, because the missing file may have held a later term.
+    /// has validated. Returns null unless its end is verified, because a missing file may have held a later term.
     /// </summary>
     public LogRemains? ToRemains()
     {
         var log = FirstGroup;
-        return FindEnd(_slots?.Newest).Kind == WalEndKind.Gap
-            ? null
-            : new LogRemains(log.HardState, AboveEntriesOf(log.HardState), log.Configs.LastOrDefault());
+        return FindEnd(_slots?.Newest).Kind == WalEndKind.Verified
+            ? new LogRemains(log.HardState, AboveEntriesOf(log.HardState), log.Configs.LastOrDefault())
+            : null;
     }
 
     /// <summary>Closes the files, unless recovery was completed.</summary>

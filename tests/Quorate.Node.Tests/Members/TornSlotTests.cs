@@ -1,15 +1,17 @@
+using Quorate.Raft;
 using Quorate.Storage;
 
 namespace Quorate.Node.Tests.Members;
 
 /// <summary>
-/// A member has lost its snapshots, and one of the two slots that repeat its term and vote is invalid. It may catch up
+/// A member has lost its snapshots, and the slots that repeat its term and vote are torn or outdated. It may catch up
 /// from its peers only if its WAL still shows its latest term.
 /// </summary>
 public sealed class TornSlotTests
 {
     private const int SlotBytes = 4096;
     private const int Keys = 600;
+    private static readonly string Folder = Path.Join(TestNode.Path, "wal");
 
     [Theory]
     [InlineData(0)]
@@ -20,9 +22,7 @@ public sealed class TornSlotTests
         var node = cluster.Follower;
 
         // Only the newest slot has the term of this election.
-        cluster.Leader.Member.TransferLeadership(node.Member.Self, static _ => { });
-        cluster.Until(() => node.Leads);
-        var term = node.Member.Core.Term;
+        var term = Elect(cluster, node);
         KillAndDamage(node, slot);
 
         node.Start();
@@ -46,14 +46,33 @@ public sealed class TornSlotTests
     }
 
     [Fact]
-    public void Member_whose_wal_ends_at_a_gap_does_not_start()
+    public void Member_with_an_old_copy_of_its_slots_takes_the_later_term_from_its_wal()
+    {
+        using var cluster = StartWithTrimmedLog(members: 3);
+        var node = cluster.Follower;
+        var slots = EarlierSlots.Read(node.Files, Folder);
+        var term = Elect(cluster, node);
+        node.Kill();
+        DamageSnapshots(node);
+        EarlierSlots.Write(node.Files, Folder, slots);
+
+        node.Start();
+
+        Assert.False(node.Member.IsRestored);
+        Assert.Equal(term.Next, node.Member.Core.Term);
+    }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    public void Member_whose_wal_may_have_lost_its_end_does_not_start(int missingFiles)
     {
         using var cluster = StartWithTrimmedLog(members: 3);
         var node = cluster.Follower;
         KillAndDamage(node, slot: 0);
 
         // The last two files are preallocated. Without the slot, nothing shows that the first of them was unused.
-        node.Files.Delete(Rot.FilesOf(node, "wal", ".wal")[^2]);
+        Array.ForEach(Rot.FilesOf(node, "wal", ".wal")[^2..][..missingFiles], node.Files.Delete);
 
         Assert.Throws<DamageException>(() => node.Start());
     }
@@ -80,11 +99,21 @@ public sealed class TornSlotTests
         return cluster;
     }
 
+    private static Term Elect(TestCluster cluster, TestNode node)
+    {
+        cluster.Leader.Member.TransferLeadership(node.Member.Self, static _ => { });
+        cluster.Until(() => node.Leads);
+        return node.Member.Core.Term;
+    }
+
     private static void KillAndDamage(TestNode node, int slot)
     {
         node.Kill();
-        Array.ForEach(Rot.FilesOf(node, "snapshots", ".snap"), path => Rot.FlipMiddle(node.Files, path));
-        using var file = node.Files.Open(Path.Join(TestNode.Path, "wal", "slots"), writable: true);
+        DamageSnapshots(node);
+        using var file = node.Files.Open(Path.Join(Folder, "slots"), writable: true);
         file.Write(slot * SlotBytes, "torn"u8);
     }
+
+    private static void DamageSnapshots(TestNode node) =>
+        Array.ForEach(Rot.FilesOf(node, "snapshots", ".snap"), path => Rot.FlipMiddle(node.Files, path));
 }
