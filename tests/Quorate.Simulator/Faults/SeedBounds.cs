@@ -6,7 +6,7 @@ namespace Quorate.Simulator;
 /// The capacities of a node's queues, chosen at random for each seed. Most seeds make a few queues so small that every
 /// client finds them full. This tests that rejected requests get an error and that full queues drain.
 /// </summary>
-internal sealed class SeedBounds(SimRandom random, bool hasUsualBacklog)
+internal sealed class SeedBounds(SimRandom random)
 {
     private static readonly MemberOptions Usual = new() { Name = "", DataDirectory = "", InitialCluster = [] };
 
@@ -22,18 +22,15 @@ internal sealed class SeedBounds(SimRandom random, bool hasUsualBacklog)
     /// </summary>
     public long PeerBytes { get; } = Draw(random, Usual.PeerBytesMax, 4096, 65_536);
 
-    public long UnpersistedBytes { get; } = DrawBacklog(random, Usual.UnpersistedBytesMax, hasUsualBacklog);
+    public long UnpersistedBytes { get; } = Draw(random, Usual.UnpersistedBytesMax, 1, 1000);
 
-    public long UnappliedBytes { get; } = DrawBacklog(random, Usual.UnappliedBytesMax, hasUsualBacklog);
+    public long UnappliedBytes { get; } = Draw(random, Usual.UnappliedBytesMax, 1, 1000);
 
     public int SnapshotWindow { get; } = Draw(random, Usual.SnapshotWindow, 1, 1);
 
     public override string ToString() =>
         $"bounds=[{Requests} {RequestBytes} {PendingReads} {PeerBytes} {UnpersistedBytes} {UnappliedBytes} "
         + $"{SnapshotWindow}]";
-
-    private static long DrawBacklog(SimRandom random, long usual, bool isUsual) =>
-        isUsual ? usual : Draw(random, usual, 1, 1000);
 
     private static T Draw<T>(SimRandom random, T usual, T least, T little) => random.Below(5) switch
     {

@@ -23,7 +23,7 @@ internal sealed class SeedPlan
         SnapshotStepBytes = random.Pick([512, 4096, 256 * 1024]);
         EntryCacheBytes = random.Pick([1, 16 * 1024, 16 * 1024 * 1024]);
         IsDistant = random.Fork("distant").Chance(workload.DistantChance) && Voters > 1;
-        Bounds = new SeedBounds(random.Fork("bounds"), workload.UsualBacklog);
+        Bounds = new SeedBounds(random.Fork("bounds"));
         Keys = random.Between(2, 200);
         ThinkUs = random.Between(5, 150) * 1000L;
         FaultUs = (workload.FaultSeconds ?? random.Between(60, 75)) * 1_000_000L;

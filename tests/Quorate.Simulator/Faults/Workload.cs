@@ -63,9 +63,6 @@ internal sealed class Workload
 
     public int? SnapshotChunkBytes { get; init; }
 
-    /// <summary>Whether the leader's limits on unpersisted and unapplied entries keep their defaults.</summary>
-    public bool UsualBacklog { get; init; }
-
     public int? KeepEntries { get; init; }
 
     /// <summary>The size of the store's segment files.</summary>
