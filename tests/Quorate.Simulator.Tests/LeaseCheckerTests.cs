@@ -67,17 +67,7 @@ public sealed class LeaseCheckerTests
 
     private ulong Commit(OperationKind kind, ulong renewedAt = 0)
     {
-        var operation = new Operation
-        {
-            Id = -(int)_index,
-            Client = -1,
-            Node = -1,
-            Kind = kind,
-            InvokedUs = 0,
-            Lease = 7,
-            TimeToLive = 10,
-            RenewedAt = renewedAt,
-        };
+        var operation = TenSecondLease.OperationAfter(_index, kind, renewedAt);
         _history.Committed(++_index, operation);
         _leases.Committed(_index, operation);
         return _index;
