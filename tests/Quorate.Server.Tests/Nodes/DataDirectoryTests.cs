@@ -83,7 +83,9 @@ public sealed class DataDirectoryTests
         node.SnapshotCount = 100_000;
         await node.StartAsync();
         await FillWalAsync(segments: 1);
-        var known = Directory.GetFiles(snapshots, "*.snap");
+
+        // If the idle node has already saved its last entry, the next checkpoint replaces a file of the same name.
+        var known = ListFiles(snapshots, "*.snap");
         var wal = Directory.GetFiles(PathOf(node, "wal"), "*.wal");
 
         // A preallocated file gets its name shortly before the node opens it.
@@ -100,7 +102,7 @@ public sealed class DataDirectoryTests
         await Wait.UntilAsync(() => node.Server.Member.Status().Damage is not null);
         await (which == "preallocated WAL"
             ? FillWalAsync(segments: 3)
-            : Wait.UntilAsync(() => Directory.GetFiles(snapshots, "*.snap").Except(known).Any()));
+            : Wait.UntilAsync(() => ListFiles(snapshots, "*.snap").Except(known).Any()));
         var revision = node.Server.Member.Status().Revision;
         await node.StopAsync();
         await node.StartAsync();
@@ -210,9 +212,9 @@ public sealed class DataDirectoryTests
         }
     }
 
-    private static List<(string, DateTime)> ListFiles(string folder) =>
+    private static List<(string, DateTime)> ListFiles(string folder, string pattern = "*") =>
     [
-        .. Directory.GetFiles(folder, "*", SearchOption.AllDirectories).Order(StringComparer.Ordinal)
+        .. Directory.GetFiles(folder, pattern, SearchOption.AllDirectories).Order(StringComparer.Ordinal)
             .Select(static path => (path, File.GetLastWriteTimeUtc(path))),
     ];
 
