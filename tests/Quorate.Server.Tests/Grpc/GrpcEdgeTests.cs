@@ -16,6 +16,8 @@ namespace Quorate.Server.Tests.Grpc;
 /// <summary>Which calls a member accepts, and which it rejects under load, using a fake member.</summary>
 public sealed class GrpcEdgeTests : IAsyncLifetime
 {
+    private const int LongAgoTicks = 1_000_000;
+
     private static readonly Metadata WantsLeader = new() { { "hasleader", "true" } };
     private static readonly RangeRequest Stale = new() { Key = Bytes("a"), Serializable = true };
 
@@ -172,13 +174,16 @@ public sealed class GrpcEdgeTests : IAsyncLifetime
     }
 
     [Theory]
-    [InlineData(1000, 0, "")]
-    [InlineData(1000, 500, ", possibly due to connection lost")]
+    [InlineData(LongAgoTicks, 0, "")]
+    [InlineData(LongAgoTicks, LongAgoTicks / 2, ", possibly due to connection lost")]
     [InlineData(0, 0, ", possibly due to previous leader failure")]
     public async Task Timeout_reports_its_likely_cause(int ticksInTerm, int sinceFollower, string cause)
     {
+        // The cause depends on how many election timeouts the request really took, and a busy machine can take seconds.
+        await using var api = await ApiUnderTest.StartAsync(electionTimeout: Wait.Limit);
+        using var channel = GrpcChannel.ForAddress(api.Url);
         var status = FakeMember.StatusOf(FakeMember.Self);
-        _api.Member.Status = status with
+        api.Member.Status = status with
         {
             Raft = status.Raft with
             {
@@ -186,9 +191,9 @@ public sealed class GrpcEdgeTests : IAsyncLifetime
                 Followers = [status.Raft.Followers[0] with { TicksSinceContact = sinceFollower }],
             },
         };
-        _api.Member.Propose = static () => ProposeOutcome.Unknown();
+        api.Member.Propose = static () => ProposeOutcome.Unknown();
 
-        var refused = await RefusalOfAsync(Kv.PutAsync(new PutRequest { Key = Bytes("a") }));
+        var refused = await RefusalOfAsync(new KV.KVClient(channel).PutAsync(new PutRequest { Key = Bytes("a") }));
 
         Assert.Equal((StatusCode.Unavailable, "etcdserver: request timed out" + cause), refused);
     }
