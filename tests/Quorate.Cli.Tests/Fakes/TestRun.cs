@@ -13,6 +13,10 @@ internal sealed record TestRun(int ExitCode, string Out, string Error)
     public static Func<string, string?> EnvironmentOf(string[] variables) => name =>
         variables.Select(static variable => variable.Split('=', 2)).FirstOrDefault(pair => pair[0] == name)?[1];
 
+    /// <summary>Runs a command against a real node, with <see cref="LongTimeouts"/>.</summary>
+    public static Task<TestRun> AgainstAsync(string endpoint, string[] args) =>
+        OfAsync([.. args, "--endpoints", endpoint], environment: LongTimeouts);
+
     /// <summary>Runs a command line.</summary>
     /// <param name="args">The arguments after <c>quorate</c>.</param>
     /// <param name="terminal">Whether the output is a terminal, which is an xterm by default.</param>

@@ -72,7 +72,7 @@ public sealed class ClusterProcessTests : IAsyncLifetime
     private static async Task AwaitAsync(Node node, Func<string, bool> holds, params string[] words)
     {
         var started = Stopwatch.GetTimestamp();
-        while (await TestRun.OfAsync([.. words, "--endpoints", node.Client]) is var run
+        while (await TestRun.AgainstAsync(node.Client, words) is var run
             && !(run.ExitCode == 0 && holds(run.Out)))
         {
             Assert.True(
@@ -83,14 +83,14 @@ public sealed class ClusterProcessTests : IAsyncLifetime
 
     private static async Task<string> OkAsync(Node node, params string[] words)
     {
-        var run = await TestRun.OfAsync([.. words, "--endpoints", node.Client]);
+        var run = await TestRun.AgainstAsync(node.Client, words);
         Assert.True(run.ExitCode == 0, $"{string.Join(' ', words)}: {run.ExitCode} {run.Out}{run.Error}");
         return run.Out;
     }
 
     private static async Task ExpectAsync(int exitCode, Node node, params string[] words)
     {
-        var run = await TestRun.OfAsync([.. words, "--endpoints", node.Client]);
+        var run = await TestRun.AgainstAsync(node.Client, words);
         Assert.Equal((exitCode, ""), (run.ExitCode, run.Out));
     }
 

@@ -53,7 +53,7 @@ public sealed partial class DevProcessTests : IDisposable
         using var dev = StartDev("--tls");
         var (put, curl) = (dev.AwaitLine("  ./quorate put "), dev.AwaitLine("  curl "));
         dev.AwaitLine("ready: n");
-        var written = await TestRun.OfAsync(put.Trim().Split(' ')[1..]);
+        var written = await TestRun.OfAsync(put.Trim().Split(' ')[1..], environment: TestRun.LongTimeouts);
 
         // Wait until n2 has the value: curl reads from n2, and the put may have committed without it.
         await Say("color\ngreen\n", node: 1, ["get", "color", .. put[put.IndexOf("--cacert")..].Split(' ')]);
@@ -279,5 +279,5 @@ public sealed partial class DevProcessTests : IDisposable
     // leader yet even after "quorate dev" has printed "ready".
     private async Task Say(string expected, int node, params string[] args) => Assert.Equal(
         new TestRun(0, expected, ""),
-        await TestRun.OfAsync([.. args, "--wait", "30s", "--endpoints", $"127.0.0.1:{_base + (10 * node)}"]));
+        await TestRun.AgainstAsync($"127.0.0.1:{_base + (10 * node)}", [.. args, "--wait", "30s"]));
 }

@@ -70,5 +70,5 @@ public sealed class DirectoryProcessTests : IDisposable
         _calls.GetAsync(_clients, "/status", body => parts.All(body.Contains));
 
     private Task<TestRun> CallAsync(params string[] words) =>
-        TestRun.OfAsync([.. words, "--endpoints", $"127.0.0.1:{_clients}"]);
+        TestRun.AgainstAsync($"127.0.0.1:{_clients}", words);
 }

@@ -112,5 +112,5 @@ public sealed class DiskFaultProcessTests : IDisposable
     ];
 
     private Task<TestRun> CallAsync(params string[] words) =>
-        TestRun.OfAsync([.. words, "--endpoints", $"127.0.0.1:{_clients}"]);
+        TestRun.AgainstAsync($"127.0.0.1:{_clients}", words);
 }

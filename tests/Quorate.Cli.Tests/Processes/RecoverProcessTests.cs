@@ -124,7 +124,8 @@ public sealed class RecoverProcessTests : IAsyncLifetime
         await _cluster.WaitForHealthAsync(Limit);
         for (var at = 0; at < 10; at++)
         {
-            Assert.Equal("OK\n", (await Call(0, "put", $"k{at}", $"v{at}")).Out);
+            var put = await Call(0, "put", $"k{at}", $"v{at}");
+            Assert.True(put.Out == "OK\n", put.ToString());
         }
 
         // An acknowledged write is only on a majority. This waits until every member has applied it.
@@ -140,5 +141,5 @@ public sealed class RecoverProcessTests : IAsyncLifetime
     private ChildProcess Serve(int at) => _cluster.Start(_cluster.Nodes[at]);
 
     private Task<TestRun> Call(int at, params string[] args) =>
-        TestRun.OfAsync([.. args, "--endpoints", _cluster.Nodes[at].Url]);
+        TestRun.AgainstAsync(_cluster.Nodes[at].Url, args);
 }

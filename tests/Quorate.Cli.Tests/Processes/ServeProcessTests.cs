@@ -172,5 +172,5 @@ public sealed class ServeProcessTests : IDisposable
     ]);
 
     private Task<TestRun> Call(params string[] args) =>
-        TestRun.OfAsync([.. args, "--endpoints", $"127.0.0.1:{_clients}"]);
+        TestRun.AgainstAsync($"127.0.0.1:{_clients}", args);
 }

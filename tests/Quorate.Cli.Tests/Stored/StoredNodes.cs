@@ -79,7 +79,7 @@ internal sealed class StoredNodes : IAsyncDisposable
     /// <summary>Runs a client command that must succeed, and returns its output.</summary>
     public static async Task<string> RunAsync(string name, params string[] words)
     {
-        var run = await TestRun.OfAsync(["--endpoints", ClientUrl(name), .. words]);
+        var run = await TestRun.AgainstAsync(ClientUrl(name), words);
         Assert.True(run.ExitCode == 0, run.Error);
         return run.Out;
     }

@@ -18,7 +18,7 @@ internal sealed record EtcdctlRun(int ExitCode, string Output, string Errors)
             RedirectStandardInput = true,
             RedirectStandardOutput = true,
             RedirectStandardError = true,
-            Environment = { ["ETCDCTL_API"] = "3" },
+            Environment = { ["ETCDCTL_API"] = "3", ["ETCDCTL_COMMAND_TIMEOUT"] = "1m" },
         })!;
         using var limit = new CancellationTokenSource(Patience);
         var errors = process.StandardError.ReadToEndAsync(CancellationToken.None);

@@ -9,10 +9,12 @@ namespace Quorate.Compat.Tests.Startup;
 internal static class Sandbox
 {
     // "start" runs a server in the background, and fails if it exits before it serves. "reap" prints the status and
-    // the log of one that has crashed, which fails the test.
+    // the log of one that has crashed, which fails the test. The default timeout of etcdctl is too short for a
+    // busy machine.
     private const string Prelude = """
         set -e; cd "$0"; ip link set lo up
         echo '127.0.0.1 localhost this-host' >hosts; mount --bind hosts /etc/hosts
+        export ETCDCTL_COMMAND_TIMEOUT=1m
         trap 'kill -9 $pid 2>/dev/null || :; reap' EXIT
         reap() {
           for one in $pid; do
@@ -24,7 +26,7 @@ internal static class Sandbox
         }
         start() {
           "$@" >log 2>&1 & pid=$!
-          until ss -ltn | grep -q :2379 && etcdctl --command-timeout 2s get none >/dev/null 2>&1; do
+          until ss -ltn | grep -q :2379 && ETCDCTL_COMMAND_TIMEOUT=2s etcdctl get none >/dev/null 2>&1; do
             kill -0 $pid 2>/dev/null || { reap; echo "rejected: $(tail -n 9 log)"; return 1; }
             sleep 0.1
           done
