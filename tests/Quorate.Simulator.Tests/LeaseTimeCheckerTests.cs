@@ -45,6 +45,17 @@ public sealed class LeaseTimeCheckerTests
         Assert.Contains("after only 9400 ms with a leader", error.Message);
     }
 
+    [Fact]
+    public void An_expiry_is_accepted_if_the_start_of_an_outage_completes_the_ttl()
+    {
+        Pass(LongOutageMs);
+        var granted = Commit(OperationKind.LeaseGrant);
+        Pass(ms: 400);
+        Lead(ms: 9500);
+
+        Assert.Null(Record.Exception(() => Commit(OperationKind.LeaseRevoke, granted)));
+    }
+
     private void Pass(long ms) => _events.RunNext(_events.Now + (ms * 1000));
 
     private void Lead(long ms)

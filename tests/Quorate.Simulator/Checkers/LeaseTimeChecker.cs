@@ -31,7 +31,8 @@ internal sealed class LeaseTimeChecker(EventQueue events, HistoryChecker history
     /// <summary>Called for each committed entry, after the model has applied it.</summary>
     public void Committed(ulong index, Operation? operation)
     {
-        // Only a leader commits. It may fail before its first tick, and its followers then notice that late too.
+        // A commit shows that a leader or a sole voter runs. A leader may fail before its first tick, and its followers
+        // then notice that late too.
         _atMost.LeaderRuns();
         if (operation?.Kind is OperationKind.LeaseGrant or OperationKind.LeaseRenew)
         {
