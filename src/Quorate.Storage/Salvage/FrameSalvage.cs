@@ -49,7 +49,7 @@ internal sealed class FrameSalvage(SalvageSource source, IFile file, ulong id)
     /// <summary>Whether the file has only zeros, as after a failed copy. An unused segment has a header.</summary>
     public bool IsBlank => !_bytes.AsSpan().ContainsAnyExcept((byte)0);
 
-    /// <summary>Reads the frames, and reports corrected bytes. Leaves out a damaged copy of an intact frame.</summary>
+    /// <summary>Reads the frames. Reports a damaged copy of an intact frame, and leaves it out.</summary>
     public IEnumerable<SalvagedFrame> ReadFrames()
     {
         var frames = FindFrames().ToList();
@@ -59,8 +59,6 @@ internal sealed class FrameSalvage(SalvageSource source, IFile file, ulong id)
             var intactCopy = intact[frame.Header.Hash()].FirstOrDefault();
             if (frame.IsIntact || intactCopy is null)
             {
-                frame.Corrections.ForEach(
-                    offset => source.Files.Report(file.Path, offset, "one byte is wrong; its checksum restores it"));
                 yield return frame;
             }
             else if (intactCopy.Header.Copy != FrameCopy.Only)

@@ -14,6 +14,7 @@ internal sealed class WalSalvage
     private readonly List<ulong> _blankSegments = [];
     private LogIndex _committed;
     private ulong _lastIntactFrame;
+    private ChainEnd? _endAtStartup;
     private ulong? _tornAtStartup;
     private ulong _savedFrame;
     private bool _isOutdated;
@@ -31,8 +32,11 @@ internal sealed class WalSalvage
         EarlierGaps = [.. Files.List(source.WalPath).Select(WalGaps.SegmentOf).OfType<ulong>()
             .Select(segment => WalGaps.Describe(source.WalPath, segment))];
         var slot = ReadSlot();
-        var frames = ReadFrames();
+        var found = ReadFrames();
         CheckAsAtStartup();
+        ChainEnd? recorded = slot is { } saved ? new ChainEnd(saved.Number, saved.Hash) : null;
+        var frames = SalvagedChain.Select(found, _endAtStartup ?? recorded);
+        ReportCorrections(found, frames);
 
         // A frame that the slots file records as durable cannot be a torn write.
         var endsInTornWrite = frames is [.., var last] && last.Header.Number > slot?.Number
@@ -118,7 +122,7 @@ internal sealed class WalSalvage
 
     private List<SalvagedFrame> ReadFrames()
     {
-        var frames = new SortedDictionary<ulong, SalvagedFrame>();
+        var frames = new List<SalvagedFrame>();
         foreach (var id in Files.List(_source.WalPath).Select(WalSegment.IdOf).OfType<ulong>())
         {
             using var file = Files.Open(Path.Join(_source.WalPath, WalSegment.NameOf(id)));
@@ -131,26 +135,21 @@ internal sealed class WalSalvage
                 _blankSegments.Add(id);
             }
 
-            foreach (var frame in segment?.ReadFrames() ?? [])
-            {
-                // Of several frames with one number, prefer a reliable one, and then one that has all its records.
-                var isBestSoFar = !frames.TryGetValue(frame.Header.Number, out var other)
-                    || frame.IsReliable
-                    || (frame.DamagedAt is null && !other.IsReliable);
-                if (isBestSoFar)
-                {
-                    frames[frame.Header.Number] = frame;
-                }
-            }
+            frames.AddRange(segment?.ReadFrames() ?? []);
         }
 
-        // Drop torn writes. A torn frame has the same number as the frame that replaced it, but its hash does not match
-        // the next frame's PreviousHash.
-        return
-        [
-            .. frames.Values.Where(frame => !frames.TryGetValue(frame.Header.Number + 1, out var next)
-                || next.Header.PreviousHash == frame.Header.Hash()),
-        ];
+        return frames;
+    }
+
+    // A wrong byte is damage in either copy of a frame, but not in a torn write that was replaced.
+    private void ReportCorrections(List<SalvagedFrame> found, List<SalvagedFrame> chain)
+    {
+        var hashes = chain.Select(static frame => frame.Header.Hash()).ToHashSet();
+        foreach (var frame in found.Where(frame => frame.IsCorrected && hashes.Contains(frame.Header.Hash())))
+        {
+            frame.Corrections.ForEach(
+                offset => Files.Report(frame.Path, offset, "one byte is wrong; its checksum restores it"));
+        }
     }
 
     // Runs normal WAL recovery without changing any file. This also finds damage that does not lose an entry: in WAL
@@ -167,6 +166,7 @@ internal sealed class WalSalvage
         using var recovery = position.BeginRecovery();
         _savedFrame = recovery.SavedFrame;
         recovery.Read();
+        _endAtStartup = recovery.End;
         using var wal = Wal.Open(new WalOptions(), overlay, _source.WalPath, _source.Identity, recovery);
         AtStartup = wal.HasFrames ? wal.OpenGroup(GroupId.First).Recovered : null;
         foreach (var fact in wal.RecoveryFacts)

@@ -59,6 +59,9 @@ internal sealed partial class WalRecovery(IFileSystem files, string directory, L
     /// <summary>The number of the last valid frame; 0 if there is none.</summary>
     public ulong LastFrame => _end.Number;
 
+    /// <summary>The number and hash of the last valid frame.</summary>
+    public ChainEnd End => _end;
+
     /// <summary>The first group's log, as far as it has been read.</summary>
     public WalRecovered FirstGroup =>
         _replay.Groups.FirstOrDefault(static group => group.Id == GroupId.First)?.ToRecovered() ?? new();
