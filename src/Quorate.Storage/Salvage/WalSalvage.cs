@@ -35,8 +35,8 @@ internal sealed class WalSalvage
         var found = ReadFrames();
         CheckAsAtStartup();
         ChainEnd? recorded = slot is { } saved ? new ChainEnd(saved.Number, saved.Hash) : null;
-        var frames = SalvagedChain.Select(found, _endAtStartup ?? recorded);
-        ReportCorrections(found, frames);
+        var chain = new SalvagedChain(Files, found, _endAtStartup ?? recorded);
+        var frames = chain.Frames;
 
         // A frame that the slots file records as durable cannot be a torn write.
         var endsInTornWrite = frames is [.., var last] && last.Header.Number > slot?.Number
@@ -58,7 +58,7 @@ internal sealed class WalSalvage
 
         // LastHeld is the last entry that the member may have held before an earlier loss of its log. _savedFrame is
         // durable according to WalPosition. AtStartup is null if normal recovery failed or found no frames.
-        var isEndMissing = frames.Count == 0 || source.LastHeld > Last || _isOutdated
+        var isEndMissing = frames.Count == 0 || chain.IsEndAmbiguous || source.LastHeld > Last || _isOutdated
             || frames[^1].Header.Number < _savedFrame || !CheckEnd(frames[^1].Header, slot);
         IsEndUnknown = isEndMissing || (AtStartup is null && MayHaveLostFramesAfter(frames[^1], slot?.Number));
     }
@@ -139,17 +139,6 @@ internal sealed class WalSalvage
         }
 
         return frames;
-    }
-
-    // A wrong byte is damage in either copy of a frame, but not in a torn write that was replaced.
-    private void ReportCorrections(List<SalvagedFrame> found, List<SalvagedFrame> chain)
-    {
-        var hashes = chain.Select(static frame => frame.Header.Hash()).ToHashSet();
-        foreach (var frame in found.Where(frame => frame.IsCorrected && hashes.Contains(frame.Header.Hash())))
-        {
-            frame.Corrections.ForEach(
-                offset => Files.Report(frame.Path, offset, "one byte is wrong; its checksum restores it"));
-        }
     }
 
     // Runs normal WAL recovery without changing any file. This also finds damage that does not lose an entry: in WAL

@@ -45,20 +45,45 @@ public sealed class ReplacedFrameTests
     }
 
     [Theory]
-    [MemberData(nameof(Crashes))]
+    [InlineData(Tear.LastByte, true, true)]
+    [InlineData(Tear.LastByte, false, false)]
+    [InlineData(Tear.LastTwoBytes, true, false)]
+    [InlineData(Tear.Padding, true, true)]
+    [InlineData(Tear.Padding, false, false)]
     public void Salvage_corrects_the_write_that_replaced_a_torn_one(Tear tear, bool isTornLarger, bool seals)
     {
         var disk = CrashAndRestart(tear, isTornLarger, seals);
-        var path = SegmentWith(disk, "acknowledged");
-        var bytes = disk.Read(path);
-        bytes[bytes.AsSpan().IndexOf("acknowledged"u8)] ^= 1;
-        disk.Replace(path, bytes);
+        var path = FlipAcknowledgedBit(disk);
 
         var (report, history) = disk.Salvage();
 
         Assert.Equal(["a=acknowledged"], Current(history));
-        Assert.Contains(report.Damage, finding => finding.Path == path);
+        var correction = Assert.Single(
+            report.Damage, static finding => finding.What.StartsWith("one byte is wrong", StringComparison.Ordinal));
+        Assert.Equal(path, correction.Path);
         Assert.Empty(report.Gaps);
+    }
+
+    [Theory]
+    [InlineData(Tear.LastByte)]
+    [InlineData(Tear.Padding)]
+    public void Salvage_reports_a_gap_if_a_corrected_last_write_cannot_be_told_from_a_torn_one(Tear tear)
+    {
+        var disk = CrashAndRestart(tear, isTornLarger: true, seals: false);
+        FlipAcknowledgedBit(disk);
+
+        AssertNeitherWriteIsKept(disk);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Salvage_reports_a_gap_if_only_the_lost_slots_file_could_identify_the_torn_write(bool isTornLarger)
+    {
+        var disk = CrashAndRestart(Tear.Padding, isTornLarger, seals: false);
+        disk.Replace(SlotsFileOf(disk), content: null);
+
+        AssertNeitherWriteIsKept(disk);
     }
 
     [Theory]
@@ -72,20 +97,34 @@ public sealed class ReplacedFrameTests
         bytes.AsSpan(FrameHeader.BlockMax).Clear();
         disk.Replace(path, bytes);
 
-        var (report, history) = disk.Salvage(keepsUncertain: true);
-
-        Assert.Empty(history);
-        Assert.Single(report.Gaps);
+        AssertNeitherWriteIsKept(disk);
     }
 
     [Fact]
     public void Salvage_keeps_the_same_write_as_startup_if_the_slots_file_records_neither()
     {
         var disk = CrashAndRestart(Tear.Padding, isTornLarger: false, seals: false);
-        var slots = disk.Paths.Single(static path => Path.GetFileName(path) == StateSlots.Name);
+        var slots = SlotsFileOf(disk);
         disk.Replace(slots, Write("torn", isLarge: false, seals: false).Read(slots));
 
         Assert.Equal(["a=acknowledged"], Current(disk.Salvage().History));
+    }
+
+    private static void AssertNeitherWriteIsKept(DamagedDisk disk)
+    {
+        var (report, history) = disk.Salvage(keepsUncertain: true);
+        Assert.Empty(history);
+        Assert.NotEmpty(report.Damage);
+        Assert.Single(report.Gaps);
+    }
+
+    private static string FlipAcknowledgedBit(DamagedDisk disk)
+    {
+        var path = SegmentWith(disk, "acknowledged");
+        var bytes = disk.Read(path);
+        bytes[bytes.AsSpan().IndexOf("acknowledged"u8)] ^= 1;
+        disk.Replace(path, bytes);
+        return path;
     }
 
     // Writes two directories that differ in their last write, and tears one into the other.
@@ -120,6 +159,9 @@ public sealed class ReplacedFrameTests
         new StoppedNode(files, Root).Write(Put("a", filler), Put("a", value)).Stop(seals);
         return new DamagedDisk(files);
     }
+
+    private static string SlotsFileOf(DamagedDisk disk) =>
+        disk.Paths.Single(static path => Path.GetFileName(path) == StateSlots.Name);
 
     private static string SegmentWith(DamagedDisk disk, string text) =>
         disk.Paths.Single(path => disk.Read(path).AsSpan().IndexOf(Bytes(text)) >= 0);
