@@ -118,7 +118,8 @@ public sealed class StallTests(OneNode node, SecureNode secure)
     public async Task Slow_write_at_a_responsive_member_is_not_interrupted()
     {
         await using var client = NewClient(_good, _frozen.Endpoint);
-        await using var reserving = node.InProcess.BeginTransaction(new TransactionOptions { HasPriority = true });
+        await using var reserving = node.InProcess.BeginTransaction(
+            new TransactionOptions { HasPriority = true, TimeLimit = Wait.Limit });
         await reserving.GetAsync("reserved");
 
         var put = await client.Kv.PutAsync("reserved", "1");

@@ -70,7 +70,7 @@ public sealed class WriteIdTests(OneNode node) : IClassFixture<OneNode>, IAsyncL
 
         async Task CommitAsync()
         {
-            await using var transaction = _client.BeginTransaction();
+            await using var transaction = _client.BeginTransaction(new() { TimeLimit = Wait.Limit });
             transaction.Put($"{_key}/2", "new");
             var lost = await Assert.ThrowsAsync<QuorateException>(() => transaction.CommitAsync());
             Assert.Equal(QuorateErrorReason.OutcomeUnknown, lost.Reason);

@@ -89,7 +89,8 @@ public sealed class OneAddressTests() : ClusterFixture(3)
         var writers = Enumerable.Range(0, Writers).Select(i => WriteAsync($"w{i}")).ToArray();
         await UntilCountAsync("w", Writers);
 
-        var startedAt = Stopwatch.GetTimestamp();
+        // A member that was slow to start serving may already have made the client try spare connections.
+        var (acceptedBefore, startedAt) = (service.Accepted, Stopwatch.GetTimestamp());
         await (await Cluster.WaitForLeaderAsync()).KillAsync();
         await client.Kv.PutAsync("after", "the election");
         await done.CancelAsync();
@@ -97,7 +98,8 @@ public sealed class OneAddressTests() : ClusterFixture(3)
 
         var stored = await client.Kv.GetAsync(KeyRange.Prefix("w"));
         Assert.Equal(written, stored.KeyValues.Select(static one => one.Version));
-        Assert.InRange(service.Accepted, 1, 2 + (Stopwatch.GetElapsedTime(startedAt).TotalSeconds / 2));
+        var opened = service.Accepted - acceptedBefore;
+        Assert.InRange(opened, 0, 1 + (Stopwatch.GetElapsedTime(startedAt).TotalSeconds / 2));
 
         async Task<long> WriteAsync(string key)
         {

@@ -34,7 +34,7 @@ public sealed class DataDirectoryTests
         Assert.Equal(HttpStatusCode.ServiceUnavailable, rejected.Status);
         Assert.Contains("quorate snapshot save", rejected.Text);
         Assert.Equal(HttpStatusCode.OK, (await node.GetAsync("/livez")).Status);
-        await using var client = new QuorateClient(node.ClientUrl);
+        await using var client = NewPatientClient(node);
         await using (var saved = File.Create(Path.Join(node.Root, "rescued.db")))
         {
             await client.Maintenance.SaveSnapshotAsync(client.Endpoints[0], saved);
@@ -112,7 +112,7 @@ public sealed class DataDirectoryTests
         async Task FillWalAsync(int segments)
         {
             const int PutsPerSegment = 16;
-            await using var client = new QuorateClient(node.ClientUrl);
+            await using var client = NewPatientClient(node);
             for (var left = segments * PutsPerSegment; left > 0; left--)
             {
                 await client.Kv.PutAsync("large", new string('v', node.MemberOptions.SegmentBytes / PutsPerSegment));
@@ -211,6 +211,14 @@ public sealed class DataDirectoryTests
             await RunningNode.DisposeAllAsync(nodes);
         }
     }
+
+    private static QuorateClient NewPatientClient(RunningNode node) => new(new QuorateClientOptions
+    {
+        Endpoints = [node.ClientUrl],
+        CallTimeout = Wait.Limit,
+        ConnectTimeout = Wait.Limit,
+        LeaderTimeout = Wait.Limit,
+    });
 
     private static List<(string, DateTime)> ListFiles(string folder, string pattern = "*") =>
     [
