@@ -83,14 +83,16 @@ public sealed class OneAddressTests() : ClusterFixture(3)
     {
         const int Writers = 10;
         var (follower, _) = await ChooseNodesAsync();
+
+        // A member's first write is slow, and a client that waits too long for it opens spare connections.
+        await follower.CreateClient().Kv.PutAsync("first", "x");
         using var service = new LoadBalancer(follower);
         await using var client = new QuorateClient(Through(service));
         using var done = new CancellationTokenSource();
         var writers = Enumerable.Range(0, Writers).Select(i => WriteAsync($"w{i}")).ToArray();
         await UntilCountAsync("w", Writers);
 
-        // A member that was slow to start serving may already have made the client try spare connections.
-        var (acceptedBefore, startedAt) = (service.Accepted, Stopwatch.GetTimestamp());
+        var startedAt = Stopwatch.GetTimestamp();
         await (await Cluster.WaitForLeaderAsync()).KillAsync();
         await client.Kv.PutAsync("after", "the election");
         await done.CancelAsync();
@@ -98,8 +100,7 @@ public sealed class OneAddressTests() : ClusterFixture(3)
 
         var stored = await client.Kv.GetAsync(KeyRange.Prefix("w"));
         Assert.Equal(written, stored.KeyValues.Select(static one => one.Version));
-        var opened = service.Accepted - acceptedBefore;
-        Assert.InRange(opened, 0, 1 + (Stopwatch.GetElapsedTime(startedAt).TotalSeconds / 2));
+        Assert.InRange(service.Accepted, 1, 2 + (Stopwatch.GetElapsedTime(startedAt).TotalSeconds / 2));
 
         async Task<long> WriteAsync(string key)
         {
